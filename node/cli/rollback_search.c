@@ -4,6 +4,7 @@
 #include "node/base/system/terminal.h"
 #include "node/cli/bulk.h"
 #include "node/cli/command_line.h"
+#include "node/history/rollback_plan.h"
 #include "node/model/revocable.h"
 
 #include <globalstate/delta.h>
@@ -13,7 +14,8 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-enum { PAGE = 500, EVENTS_MAX = 10000000, REPORT_EVENTS = 50000, HUB_EVENTS_MIN = 256 };
+enum { FIRST_PAGE = 20, PAGE = 500, EVENTS_MAX = 10000000, REPORT_EVENTS = 50000, HUB_EVENTS_MIN = 256 };
+enum { NAME_SIZE = 2 * GS_NAME_BYTES_MAX };
 
 struct search {
     const struct gs_shards *shards;
@@ -38,6 +40,9 @@ static int check_retention(struct search *search) {
     const struct gs_slice gone = gs_map_text(gs_contents_of(&search->response), "goneUntil");
     uint64_t gone_ms = 0;
     search->shard->reports_consequences = gs_map_get(gs_contents_of(&search->response), "consequences").length > 0;
+    if (search->filter->subject != NULL && !search->shard->reports_consequences) {
+        return gs_problem_set(&search->problem, GS_EUNSUPPORTED, "", "--subject needs a node of release 0.6 or later");
+    }
     if (gone.length > 0 && gs_time_parse(gone, &gone_ms) == 0 && search->filter->since_ms <= gone_ms) {
         search->found->is_incomplete = true;
         gs_cli_fail("rollback", "the history is complete only after %.*s; earlier events may remain in effect",
@@ -54,12 +59,24 @@ static struct gs_found_aggregate *find_root(struct gs_found_aggregate *aggregate
     return aggregate;
 }
 
+static void write_name(struct gs_slice item, char name[NAME_SIZE]) {
+    const struct gs_slice type = gs_map_text(item, "aggregateType");
+    const struct gs_slice id = gs_map_text(item, "aggregateId");
+    (void)snprintf(name, NAME_SIZE, "%.*s/%.*s", (int)type.length, (const char *)type.bytes, (int)id.length,
+                   (const char *)id.bytes);
+}
+
+struct gs_found_aggregate *gs_found_lookup(const struct gs_found_shard *shard, struct gs_slice item) {
+    char name[NAME_SIZE];
+    write_name(item, name);
+    return (struct gs_found_aggregate *)gs_table_find(&shard->aggregates, gs_characters_of(name));
+}
+
 /* Returns NULL when out of memory. */
 static struct gs_found_aggregate *find_aggregate(struct gs_found_events *found, struct gs_table *table,
-                                                 struct gs_slice type, struct gs_slice id) {
-    char name[2 * GS_NAME_BYTES_MAX];
-    (void)snprintf(name, sizeof name, "%.*s/%.*s", (int)type.length, (const char *)type.bytes, (int)id.length,
-                   (const char *)id.bytes);
+                                                 struct gs_slice item) {
+    char name[NAME_SIZE];
+    write_name(item, name);
     struct gs_table_entry *entry = gs_table_find(table, gs_characters_of(name));
     if (entry != NULL) {
         return (struct gs_found_aggregate *)entry;
@@ -110,7 +127,7 @@ int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs
         if (!gs_aggregate_type_is_revocable(type)) {
             continue;
         }
-        struct gs_found_aggregate *aggregate = find_aggregate(found, table, type, gs_map_text(change, "aggregateId"));
+        struct gs_found_aggregate *aggregate = find_aggregate(found, table, change);
         if (aggregate == NULL) {
             return GS_ENOMEM;
         }
@@ -133,11 +150,16 @@ static void write_parameter(const char *name, struct gs_slice value, struct gs_b
 static int fetch_page(struct search *search, struct gs_slice cursor) {
     const struct gs_event_filter *filter = search->filter;
     struct gs_buffer path = {0};
-    gs_buffer_printf(&path, "/history?order=desc&limit=%d&from=%" PRIu64, PAGE, filter->since_ms);
+    gs_buffer_printf(&path, "/history?order=desc&limit=%d", cursor.length > 0 ? PAGE : FIRST_PAGE);
+    if (filter->since_ms != 0) {
+        gs_buffer_printf(&path, "&from=%" PRIu64, filter->since_ms);
+    }
     if (filter->until_ms != UINT64_MAX) {
         gs_buffer_printf(&path, "&to=%" PRIu64, filter->until_ms);
     }
-    write_parameter("eventType", gs_characters_of(filter->event_type != NULL ? filter->event_type : ""), &path);
+    const char *type = filter->taken_back != NULL ? GS_ROLLBACK_EVENT_TYPE : filter->event_type;
+    write_parameter("eventType", gs_characters_of(type != NULL ? type : ""), &path);
+    write_parameter("subject", gs_characters_of(filter->subject != NULL ? filter->subject : ""), &path);
     write_parameter("actor", gs_characters_of(filter->actor != NULL ? filter->actor : ""), &path);
     write_parameter("cursor", cursor, &path);
     gs_buffer_byte(&path, '\0');
@@ -146,42 +168,125 @@ static int fetch_page(struct search *search, struct gs_slice cursor) {
     return error;
 }
 
-static int find_events(struct search *search) {
-    struct gs_event_group *all = &search->shard->matches;
+static bool is_selected(const struct gs_event_filter *filter, struct gs_slice event) {
+    const struct gs_slice data = gs_map_get(event, "data");
+    if (filter->taken_back == NULL) {
+        return gs_event_type_is_revocable(gs_map_text(event, "eventType"));
+    }
+    /* An erasure removes the reason. Such a rollback cannot be canceled, which the report then says. */
+    return filter->taken_back[0] == '\0' || gs_map_get(data, "cancels").length == 0 ||
+           (gs_slice_is(gs_map_text(data, "reason"), filter->taken_back) && gs_map_get(data, "repairs").length == 0);
+}
+
+static int visit_events(struct search *search, gs_rollback_visit_fn visit, void *context) {
+    const struct gs_event_filter *filter = search->filter;
     struct gs_slice cursor = {0};
-    int error = 0;
+    int result = 0;
     do {
-        const uint32_t before = all->count;
-        error = fetch_page(search, cursor);
-        const struct gs_slice page = error == 0 ? gs_contents_of(&search->response) : (struct gs_slice){0};
-        for (struct gs_items each = gs_items_of(gs_map_get(page, "events")); error == 0 && gs_items_next(&each);) {
-            error = gs_event_type_is_revocable(gs_map_text(each.value, "eventType"))
-                        ? gs_found_add(search->found, search->shards->current, each.value, all, &search->problem)
-                        : 0;
-        }
-        if (search->found->count + all->count > EVENTS_MAX) {
-            return gs_problem_set(&search->problem, GS_ETOOBIG, "",
-                                  "more than %d events match; cancel shorter periods, the latest first", EVENTS_MAX);
-        }
-        if (all->count / REPORT_EVENTS > before / REPORT_EVENTS) {
-            gs_print_to(stderr, "searching: %" PRIu64 " events\n", search->found->count + all->count);
+        result = fetch_page(search, cursor);
+        const struct gs_slice page = result == 0 ? gs_contents_of(&search->response) : (struct gs_slice){0};
+        for (struct gs_items each = gs_items_of(gs_map_get(page, "events")); result == 0 && gs_items_next(&each);) {
+            if (filter->after != NULL && gs_slice_is(gs_map_text(each.value, "eventId"), filter->after)) {
+                return 0;
+            }
+            result = is_selected(filter, each.value) ? visit(context, each.value) : 0;
         }
         cursor = gs_map_text(page, "next");
-    } while (error == 0 && cursor.length > 0);
+    } while (result == 0 && cursor.length > 0);
+    return result < 0 ? result : 0;
+}
+
+int gs_rollback_visit(const struct gs_shards *shards, const struct gs_event_filter *filter, gs_rollback_visit_fn visit,
+                      void *context) {
+    struct search search = {
+        .shards = shards, .filter = filter, .connection.client = gs_http_client_new(shards->url, shards->token)};
+    const int error = search.connection.client != NULL ? visit_events(&search, visit, context) : GS_ENOMEM;
+    gs_buffer_close(&search.response);
+    gs_sender_disconnect(&search.connection);
     return error;
 }
 
+static int add_match(void *context, struct gs_slice event) {
+    struct search *search = context;
+    struct gs_event_group *all = &search->shard->matches;
+    if (search->found->count + all->count == EVENTS_MAX) {
+        return gs_problem_set(&search->problem, GS_ETOOBIG, "",
+                              "more than %d events match; cancel shorter periods, the latest first", EVENTS_MAX);
+    }
+    if (all->count > 0 && all->count % REPORT_EVENTS == 0) {
+        gs_print_to(stderr, "searching: %" PRIu64 " events\n", search->found->count + all->count);
+    }
+    return gs_found_add(search->found, search->shards->current, event, all, &search->problem);
+}
+
+static int note_last_rollback(void *context, struct gs_slice event) {
+    struct gs_found_shard *shard = context;
+    const struct gs_slice id = gs_map_text(event, "eventId");
+    (void)snprintf(shard->last_rollback, sizeof shard->last_rollback, "%.*s", (int)id.length, (const char *)id.bytes);
+    return 1;
+}
+
+enum links { ALL, WITHOUT_HUBS, BINDING };
+
 /* Merges the trees of the event's aggregates, and returns their root, or NULL if it skipped all of them. */
-static struct gs_found_aggregate *connect_aggregates(const struct gs_found_event *event, bool skips_hubs) {
+static struct gs_found_aggregate *connect_aggregates(const struct gs_found_event *event, enum links links) {
     struct gs_found_aggregate *root = NULL;
     for (uint32_t i = 0; i < event->count; i++) {
-        if (!skips_hubs || event->aggregates[i]->event_count < HUB_EVENTS_MIN) {
+        if (links == BINDING ? event->aggregates[i]->is_binding
+                             : links == ALL || event->aggregates[i]->event_count < HUB_EVENTS_MIN) {
             struct gs_found_aggregate *other = find_root(event->aggregates[i]);
             root = root != NULL ? root : other;
             other->parent = root;
         }
     }
     return root;
+}
+
+/* Takes `failure`. Returns false when out of memory. */
+static bool hold(struct gs_found_event *event, char *failure) {
+    free(event->failure);
+    event->failure = failure;
+    event->is_held = failure != NULL;
+    return event->is_held;
+}
+
+int gs_found_hold(struct gs_found_event *const *events, uint32_t count) {
+    int held = 0;
+    bool is_whole = true;
+    for (uint32_t i = 0; i < count; i++) {
+        for (uint32_t j = 0; j < events[i]->count; j++) {
+            struct gs_found_aggregate *on = events[i]->aggregates[j];
+            on->parent = on;
+            on->blocked = NULL;
+            on->is_binding |= on->obstacle.length > 0;
+            if (on->obstacle.length > 0 && !events[i]->is_held) {
+                char why[NAME_SIZE + GS_PROBLEM_DETAIL_MAX];
+                (void)snprintf(why, sizeof why, "%.*s: %.*s", (int)on->entry.key.length,
+                               (const char *)on->entry.key.bytes, (int)on->obstacle.length,
+                               (const char *)on->obstacle.bytes);
+                is_whole &= hold(events[i], strdup(why));
+                held++;
+            }
+            on->obstacle.length = 0;
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        connect_aggregates(events[i], BINDING);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        struct gs_found_aggregate *root = events[i]->is_held ? connect_aggregates(events[i], BINDING) : NULL;
+        if (root != NULL) {
+            root->blocked = events[i];
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const struct gs_found_aggregate *root = connect_aggregates(events[i], BINDING);
+        if (root != NULL && root->blocked != NULL && !events[i]->is_held) {
+            is_whole &= hold(events[i], strdup(root->blocked->failure));
+            held++;
+        }
+    }
+    return is_whole ? held : GS_ENOMEM;
 }
 
 static int compare_events(const void *a, const void *b) {
@@ -193,11 +298,11 @@ static int compare_events(const void *a, const void *b) {
 
 static void sort_by_cluster(struct gs_event_group *all) {
     for (uint32_t i = 0; i < all->count; i++) {
-        connect_aggregates(all->events[i], true);
+        connect_aggregates(all->events[i], WITHOUT_HUBS);
     }
     for (uint32_t i = 0; i < all->count; i++) {
         struct gs_found_event *event = all->events[i];
-        struct gs_found_aggregate *root = connect_aggregates(event, true);
+        struct gs_found_aggregate *root = connect_aggregates(event, WITHOUT_HUBS);
         if (root != NULL && root->cluster == 0) {
             root->cluster = event->number;
         }
@@ -208,15 +313,27 @@ static void sort_by_cluster(struct gs_event_group *all) {
     }
 }
 
-/* Appends the events that are not done, newest first. Resets what an earlier division has left in their aggregates. */
-static int merge(struct gs_arena *arena, const struct gs_event_group *matches, const struct gs_event_group *dependents,
-                 struct gs_event_group *all) {
+int gs_found_list_pending(struct gs_found_events *found, struct gs_shard shard, struct gs_event_group *all) {
+    const struct gs_event_group *matches = &found->shards[shard.index].matches;
+    const struct gs_event_group *dependents = &found->shards[shard.index].dependents;
+    all->count = 0;
     int error = 0;
     for (uint32_t next = 0, left = dependents->count; error == 0 && (next < matches->count || left > 0);) {
         const bool is_dependent =
             left > 0 && (next == matches->count || dependents->events[left - 1]->ms >= matches->events[next]->ms);
         struct gs_found_event *event = is_dependent ? dependents->events[--left] : matches->events[next++];
-        if (event->is_done) {
+        error = event->is_done ? 0 : append(&found->arena, all, event);
+    }
+    return error;
+}
+
+/* Removes the held events, numbers the others, and resets what an earlier division has left in their aggregates. */
+static void begin_division(struct gs_event_group *all) {
+    const uint32_t count = all->count;
+    all->count = 0;
+    for (uint32_t next = 0; next < count; next++) {
+        struct gs_found_event *event = all->events[next];
+        if (event->is_held) {
             continue;
         }
         event->number = all->count + 1;
@@ -226,25 +343,24 @@ static int merge(struct gs_arena *arena, const struct gs_event_group *matches, c
             aggregate->group = NULL;
             aggregate->cluster = aggregate->event_count = 0;
         }
-        error = append(arena, all, event);
+        all->events[all->count++] = event;
     }
     for (uint32_t i = 0; i < all->count; i++) {
         for (uint32_t j = 0; j < all->events[i]->count; j++) {
             all->events[i]->aggregates[j]->event_count++;
         }
     }
-    return error;
 }
 
 int gs_found_make_groups(struct gs_found_events *found, struct gs_shard shard, struct gs_event_group **groups) {
-    const struct gs_found_shard *lists = &found->shards[shard.index];
     struct gs_event_group all = {0};
-    if (merge(&found->arena, &lists->matches, &lists->dependents, &all) != 0) {
+    if (gs_found_list_pending(found, shard, &all) != 0) {
         return GS_ENOMEM;
     }
+    begin_division(&all);
     sort_by_cluster(&all);
     for (uint32_t i = 0; i < all.count; i++) {
-        connect_aggregates(all.events[i], false);
+        connect_aggregates(all.events[i], ALL);
     }
     struct gs_event_group *first = *groups;
     for (uint32_t i = 0; i < all.count; i++) {
@@ -272,8 +388,10 @@ int gs_rollback_search(const struct gs_shards *shards, const struct gs_event_fil
     int error = search.connection.client != NULL
                     ? gs_bulk_catch_up(shards, true, &found->is_incomplete, &search.problem)
                     : GS_ENOMEM;
-    error = error != 0 ? error : find_events(&search);
+    error = error != 0 ? error : visit_events(&search, add_match, &search);
     error = error != 0 ? error : check_retention(&search); /* afterward, because retention continues meanwhile */
+    search.filter = &(struct gs_event_filter){.until_ms = UINT64_MAX, .taken_back = ""};
+    error = error != 0 ? error : visit_events(&search, note_last_rollback, search.shard);
     search.shard->matches.count = error == 0 ? search.shard->matches.count : 0;
     found->count += search.shard->matches.count;
     gs_buffer_close(&search.response);

@@ -14,6 +14,15 @@ enum {
     GS_CONSEQUENCES_KEPT_TYPES_MAX = 64
 };
 
+/* What a search may use. The result does not depend on it, unless `proceed` ends the search. */
+struct gs_consequences_resources {
+    size_t replay_bytes; /* beyond this memory, the search reads aggregates again instead of keeping their states */
+    /* Called between steps, with the estimated bytes that the search holds and those that it is about to allocate. It
+     * may begin a new transaction of the reader on the same log. Returns 0, or the error that ends the search. */
+    int (*proceed)(void *context, size_t held, size_t wanted);
+    void *context;
+};
+
 /* All members are borrowed. */
 struct gs_consequences_goal {
     const struct gs_rollback_event *events;
@@ -23,6 +32,7 @@ struct gs_consequences_goal {
     /* These describe the rollback. They determine what it leaves behind, but not which events are dependent. */
     bool follows, keeps_timers;
     uint64_t events_max;
+    struct gs_consequences_resources resources;
 };
 
 /* An event that is in effect, and could not have happened without the named events or earlier dependent ones. */
@@ -43,6 +53,13 @@ struct gs_broken_rule {
     struct gs_violation violation;
 };
 
+/* An aggregate on which the rollback would take a bounded counter below its minimum. */
+struct gs_shortfall {
+    struct gs_shortfall *next;
+    struct gs_read_key aggregate;
+    struct gs_problem obstacle;
+};
+
 /* A timer that stays, although a named or dependent event has set it. */
 struct gs_pending_timer {
     struct gs_read_key aggregate;
@@ -60,6 +77,7 @@ struct gs_uncertain_place {
 /* Zero-initialize it, and free it with gs_consequences_close. It owns all that it refers to. */
 struct gs_consequences {
     struct gs_arena arena;
+    struct gs_shortfall *shortfalls; /* only if the goal `follows` */
     struct gs_dependent *dependents; /* oldest first */
     struct gs_broken_rule *broken_rules;
     struct gs_pending_timer *timers;

@@ -3,8 +3,10 @@
 
 #include "node/history/past_schema.h"
 #include "node/service/handlers.h"
+#include "node/service/history/consequence_search.h"
 #include "node/service/history/look.h"
 #include "node/service/history/rollback_set.h"
+#include "node/service/history/rollback_show.h"
 #include "node/service/request/members.h"
 
 #include <globalstate/json.h>
@@ -135,6 +137,17 @@ static int write_types(const struct gs_consequences *found, struct gs_buffer *ou
     return 0;
 }
 
+static void write_shortfalls(const struct gs_shortfall *each, struct gs_buffer *out) {
+    gs_json_array(out, "shortfalls");
+    for (; each != NULL; each = each->next) {
+        gs_json_object(out, NULL);
+        write_key(&each->aggregate, out);
+        gs_rollback_write_obstacle(&each->obstacle, out);
+        gs_json_end_object(out);
+    }
+    gs_json_end_array(out);
+}
+
 static void write_broken_rule(const struct gs_read_key *key, const struct gs_violation *violation,
                               struct gs_buffer *out) {
     gs_json_object(out, NULL);
@@ -195,6 +208,9 @@ static int write_consequences(const struct gs_consequences *found, const struct 
                               const struct gs_past *past, uint32_t limit, const char *failure, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     const int error = write_types(found, out);
+    if (found->shortfalls != NULL) {
+        write_shortfalls(found->shortfalls, out);
+    }
     gs_json_array(out, "dependents");
     for (uint32_t i = 0; i < found->dependent_count && i < limit; i++) {
         write_dependent(&found->dependents[i], past, out);
@@ -233,7 +249,7 @@ int gs_consequences_trace(const struct gs_past *past, struct gs_consequences_goa
                           struct gs_buffer *out, struct gs_problem *problem) {
     struct gs_problem failure = {0};
     goal.events_max = ROLLBACK_EVENTS_MAX;
-    const int error = gs_consequences_find(past, &goal, found, goal.follows ? problem : &failure);
+    const int error = gs_consequence_search(NULL, past, goal, found, goal.follows ? problem : &failure);
     if (error == GS_ENOMEM || (error != 0 && goal.follows) || out == NULL) {
         return error;
     }
@@ -339,7 +355,7 @@ static int search(struct gs_request *request, struct gs_response *response, stru
     for (uint32_t i = 0; error == 0 && i < inquiry->goal.event_count; i++) {
         gs_past_resolve_id(&look.past, &inquiry->events[i].origin, &inquiry->events[i].seq);
     }
-    error = error != 0 ? error : gs_consequences_find(&look.past, &inquiry->goal, &found, &fault->problem);
+    error = error != 0 ? error : gs_consequence_search(look.pool, &look.past, inquiry->goal, &found, &fault->problem);
     if (error == 0 || error == GS_ETOOBIG) {
         const char *failure = error != 0 ? fault->problem.detail : NULL;
         response->status = 200;

@@ -67,10 +67,11 @@ export type Cluster = { region: Region; origin: string; started: boolean; retire
 export type Conflict = { aggregateType: Name; aggregateId: Name; path: string; type: string; rule: string;
     winner: ConflictValue; losers: ConflictValue[]; detectedAt: Time };
 export type ConflictValue = { value: unknown; type?: string; region: Region; seq: Count; timestamp?: Time };
-export type Consequences = { dependentTypes: Array<{ eventType: Name; count: Count; kept: Count }>;
-    dependents: DependentEvent[]; brokenRules: BrokenRules; pendingTimers: Array<{ aggregateType: Name;
-    aggregateId: Name; key: string; action: string; dueAt: Time }>; uncertain?: UncertainPlace[];
-    unmatchedKeep?: Name[]; overwrites: Count; otherPlayers: Count; caveat: string; incomplete?: string };
+export type Consequences = { dependentTypes: Array<{ eventType: Name; count: Count; kept: Count }>; shortfalls?: Array<{
+    aggregateType: Name; aggregateId: Name; obstacle: RollbackObstacle }>; dependents: DependentEvent[];
+    brokenRules: BrokenRules; pendingTimers: Array<{ aggregateType: Name; aggregateId: Name; key: string;
+    action: string; dueAt: Time }>; uncertain?: UncertainPlace[]; unmatchedKeep?: Name[]; overwrites: Count;
+    otherPlayers: Count; caveat: string; incomplete?: string };
 export type ConsequencesRequest = { events: EventIdOrOffset[]; follow?: boolean; keep?: KeptEventTypes;
     keepTimers?: boolean };
 export type Count = number;
