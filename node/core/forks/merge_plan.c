@@ -29,6 +29,7 @@
 #include <stdlib.h>
 
 enum { SKIPS_PER_BATCH = 256 };
+enum { KEY_REJECTED = 2 }; /* the `key_use` of an item whose retry was rejected */
 
 struct ordered_note {
     gs_hlc clock; /* of its first record */
@@ -332,14 +333,14 @@ static int declare_needs(struct gs_core *core) {
 }
 
 /* Writes a marker or `ack` in the place of an event that is not merged. A removed marker is written again. */
-static int replace(struct gs_core *core, const struct gs_event *event, bool is_listed, const struct gs_event *ack) {
+static int replace(struct gs_core *core, const struct gs_event *event, bool is_undone, const struct gs_event *ack) {
     struct gs_merge_plan *plan = core->import->merge.plan;
     struct gs_head original = {.seq = ack->seq};
     const struct gs_merged_run *run = gs_merged_runs_to_original(&plan->own, &original.origin, &original.seq);
     const bool is_marker = event->seq >= GS_FIRST_MERGED_SEQ && gs_slice_is(event->event_type, GS_MERGE_EVENT_TYPE) &&
                            event->change_count == 1 && gs_slice_is(event->changes[0].aggregate_type, GS_ORIGIN_TYPE);
     const bool is_lost =
-        is_listed || (is_marker && !gs_slice_is(event->changes[0].delta.changes[0].path.names[0], GS_NEEDS_FIELD));
+        is_undone || (is_marker && !gs_slice_is(event->changes[0].delta.changes[0].path.names[0], GS_NEEDS_FIELD));
     if (is_lost && run != plan->lost_run) {
         char name[GS_MARKER_NAME_SIZE];
         struct gs_buffer value = {0};
@@ -354,7 +355,7 @@ static int replace(struct gs_core *core, const struct gs_event *event, bool is_l
                                                                              : gs_batch_writer_add(&plan->writer, ack);
 }
 
-/* Version 0.5 wrote the events again under their own keys, or under derived ones. Returns 1, 0 or an error. */
+/* Version 0.5 wrote the events again under their own keys, or under derived ones. Returns a `key_use` or an error. */
 static int is_repeated(const struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event) {
     struct gs_arena arena = {0};
     struct gs_idempotency key = event->idempotency;
@@ -363,8 +364,10 @@ static int is_repeated(const struct gs_core *core, const struct gs_batch_head *h
         gs_import_make_key(head, event->seq, &key);
     }
     const int error = gs_idempotency_search(core, &key, &arena, &entry);
+    int answer = 0;
+    const bool is_rejected = entry != NULL && gs_idempotency_is_answer(entry, &answer, &(uint32_t){0}) && answer != 0;
     gs_arena_close(&arena);
-    return error != 0 ? error : entry != NULL;
+    return error != 0 ? error : is_rejected ? KEY_REJECTED : entry != NULL;
 }
 
 /* An aggregate that is hidden because of its expiry time still has its data. */
@@ -519,9 +522,9 @@ static int plan_event(struct gs_core *core, struct walk *walk, const struct sour
     }
     if (error == 0 && is_written) {
         plan->clock = copy.clock;
-        error = plan->own.keeps_ids && fate != GS_FATE_MERGED
-                    ? replace(core, event, item != NULL && fate == GS_FATE_OMITTED, &copy)
-                    : gs_batch_writer_add(&plan->writer, &copy);
+        const bool is_undone = item != NULL && (fate == GS_FATE_OMITTED || item->key_use == KEY_REJECTED);
+        error = plan->own.keeps_ids && fate != GS_FATE_MERGED ? replace(core, event, is_undone, &copy)
+                                                              : gs_batch_writer_add(&plan->writer, &copy);
     }
     return error;
 }

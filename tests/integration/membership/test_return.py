@@ -37,6 +37,7 @@ CLAIM = """function run(ctx, a)
   ctx.change("box", "ada", {{op = "increment", path = "/gold", by = 500, once = letter.id},
                             {op = "update", path = "/mail", id = letter.id, value = "read"}})
 end"""
+NAME_ENTRY = 'function check(_, _, event) if event.eventType == "probe" then return event.ops[1].ids[1] end end'
 
 
 def insert(index: int, *values: int) -> Json:
@@ -93,6 +94,10 @@ def entries(node: Node, query: str) -> Json:
 
 def values(node: Node, query: str) -> list[Any]:
     return [entry["value"] for entry in entries(node, query)["entries"]]
+
+
+def present(node: Node, causal_token: str) -> Any:
+    return node.call("GET", "/state/shop/bow", None, {"Causal-Token": causal_token}).json.get("code")
 
 
 def imports(node: Node, query: str = "") -> Json:
@@ -354,11 +359,9 @@ class Return(ReturnCase):
         def history(node: Node) -> list[Any]:
             return [(item["eventId"], item["ops"]) for item in read(node, "/events/box/ada")["events"]]
 
-        def present(node: Node, causal_token: str) -> Any:
-            return node.call("GET", "/state/shop/bow", None, {"Causal-Token": causal_token}).json.get("code")
-
         self.start(GS_REPORT_LOST_TOKENS="on")
         succeed(self.ap.call("PUT", "/actions/claim", {"source": CLAIM}))
+        put_schema(self.ap, "box", {"check": NAME_ENTRY, "access": {"read": ["id"]}})
         self.cluster.wait_converged()
         self.network.isolate(self.ap.region)
         socket = self.enterContext(closing(WebSocket(self.ap.stream_port, timeout=60)))
@@ -401,16 +404,45 @@ class Return(ReturnCase):
         self.assertEqual(self.eu.call("PUT", "/state/box/ada", {"state": {}}, {"Base-Version": headers["etag"]}).status,
                          410)
         succeed(self.eu.call("POST", "/actions/claim", {}))
+        probe = {**event("box/ada", op("delete", "/mail", id=letter)), "eventType": "probe"}
+        self.assertIn(letter, str(self.eu.call("POST", "/events", probe).json["violations"]))
+        listeners = [self.enterContext(closing(WebSocket(self.eu.stream_port, bearer, timeout=60)))
+                     for bearer in (token(), player("ada"))]
+        for listener in listeners:
+            listener.subscribe("q", "box/ada", content="changes")
+            listener.receive_snapshots("q")
         deletion = post(self.eu, event("box/ada", op("require", "/mail/" + letter, equals="b"),
                                        op("require", "/seen/" + letter, equals=1),
                                        op("delete", "/mail", id=letter), op("delete", "/l", id=item)))
         self.assertEqual([shown["ids"] for shown in dict(history(self.eu))[deletion]], [[letter], [item]])
+        for listener in listeners:
+            ops = receive_until(listener, ["delete"])[-1]["change"]["ops"]
+            self.assertEqual([shown["ids"] for shown in ops], [[letter], [item]])
         assert_replicated("box/ada", {"gold": 500, "mail": ["read", "c", "d"], "l": [1, 2, 4], "seen": {letter: 1}},
                           *self.cluster)
         self.assertIn(letter, str(succeed(self.eu.call("POST", "/state/box/ada/rollback?dryRun=true",
                                                        {**UNDO, "toVersion": 3})).json["ops"]))
         succeed(self.eu.call("POST", "/state/box/ada/rollback", {**UNDO, "toVersion": 3}))
         self.assertEqual(entries(self.eu, "/mail&limit=2")["entries"], mail["entries"])
+
+    def test_a_write_whose_retry_was_rejected_is_lost(self) -> None:
+        self.start(GS_REPORT_LOST_TOKENS="on")
+        self.network.isolate(self.ap.region)
+        tokens = {name: self.ap.write("seat/" + name, X, expectedVersion=0,
+                                      headers={"Idempotency-Key": name}).headers["causal-token"]
+                  for name in ("free", "taken")}
+        self.suspend()
+        self.eu.write("seat/taken", Y)
+        for name, status in (("free", 200), ("taken", 409)):
+            headers = {"Idempotency-Key": name, "Idempotency-Region": self.ap.region}
+            wait_for("the heir's decision", lambda name=name, status=status, headers=headers:
+                     self.eu.patch("seat/" + name, X, expectedVersion=0, headers=headers).status == status)
+        self.reconnect()
+        self.assert_listed([])
+        assert_replicated("seat/taken", {"y": 1}, *self.cluster)
+        for node in self.cluster:
+            self.assertIsNone(present(node, tokens["free"]))
+            wait_for("the loss", lambda node=node: present(node, tokens["taken"]) == "causal_token_lost")
 
     def test_a_cursor_outlasts_removed_bookkeeping(self) -> None:
         self.start()
