@@ -354,6 +354,15 @@ static void test_a_verification_follows_a_backlog_until_it_stalls(void **state) 
     assert_in_range(seconds_until_comparison(fixture, &half), 10, 20);
 }
 
+static void test_a_scheduled_verification_waits_for_a_backlog(void **state) {
+    struct core_fixture *fixture = *state;
+    const struct gs_head head = {.origin = fixture->authors[LIAR].origin, .seq = 200000, .hash = {{1}}};
+    fixture->config.verify_interval_ms = 1000;
+    core_restart(fixture);
+    core_link(fixture, LIAR, NULL, 0);
+    assert_in_range(seconds_until_comparison(fixture, &head), 10, 20);
+}
+
 static void test_the_pause_of_a_rate_limit_is_no_stall(void **state) {
     struct core_fixture *fixture = *state;
     const struct gs_head head = {.origin = fixture->authors[LIAR].origin, .seq = 2000, .hash = {{1}}};
@@ -436,6 +445,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_long_exchange_is_repeated_before_the_comparison,
                                         open_with_two_aggregates, core_teardown),
         cmocka_unit_test_setup_teardown(test_a_verification_follows_a_backlog_until_it_stalls, open_with_two_aggregates,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_scheduled_verification_waits_for_a_backlog, open_with_two_aggregates,
                                         core_teardown),
         cmocka_unit_test_setup_teardown(test_the_pause_of_a_rate_limit_is_no_stall, open_with_two_aggregates,
                                         core_teardown),

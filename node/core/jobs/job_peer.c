@@ -104,7 +104,8 @@ static int begin(struct gs_core *core, const struct gs_job *job, struct gs_sync_
     if (job->mode != GS_SYNC_BOOTSTRAP) {
         peer->began_mono_ms = core->mono_ms; /* the wait for the link must not affect the estimates */
     }
-    if (error == 0 && verifies(job) && (job->scheduled || count_gap(core, link) <= BACKLOG_EVENTS)) {
+    const uint64_t gap_max = job->scheduled ? GS_COMPARE_BEYOND_MAX / 2 : BACKLOG_EVENTS;
+    if (error == 0 && verifies(job) && count_gap(core, link) <= gap_max) {
         return begin_compare(core, job, peer, link, update);
     }
     peer->stage = GS_SYNC_EXCHANGE;
