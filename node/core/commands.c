@@ -11,10 +11,12 @@
 #include "node/core/digest/digest.h"
 #include "node/core/exchange/metering.h"
 #include "node/core/exchange/update.h"
+#include "node/core/forks/fork_import.h"
 #include "node/core/forks/forks.h"
 #include "node/core/home/home.h"
 #include "node/core/index/indexes.h"
 #include "node/core/jobs/jobs.h"
+#include "node/core/log/group.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
 #include "node/core/rules/rules.h"
@@ -151,4 +153,11 @@ int gs_commands_tick(struct gs_core *core, struct gs_update *update) {
     core->cold->arrivals++;
     int error = gs_waits_retry(core, GS_LINE_LOCAL, resume, update);
     return error != 0 ? error : gs_causal_retry(core);
+}
+
+void gs_commands_abandon(struct gs_core *core, struct gs_update *update) {
+    gs_group_fail_all(core, GS_ESHUTDOWN, update);
+    gs_calls_answered(core, update);
+    (void)gs_import_answered(core, update);
+    gs_timers_answered(core, update);
 }

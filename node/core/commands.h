@@ -20,5 +20,7 @@ int gs_commands_loaded(struct gs_core *core, const struct gs_core_event *event, 
 int gs_commands_step(struct gs_core *core, struct gs_update *update);
 /* Retries GS_LINE_LOCAL, and the batches that wait for evicted aggregates, if one of them has reached a deadline. */
 int gs_commands_tick(struct gs_core *core, struct gs_update *update);
+/* Fails every waiting command, and adds those of the runtime to `update`. Afterwards the core may only be freed. */
+void gs_commands_abandon(struct gs_core *core, struct gs_update *update);
 
 #endif

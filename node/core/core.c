@@ -171,8 +171,6 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
         }
         return 0;
     case GS_CORE_LEAVE:
-        gs_indexes_fail_all(core, GS_ESHUTDOWN, update);
-        gs_waits_fail(core, GS_LINE_LOCAL, GS_ESHUTDOWN, update); /* nobody loads for them any more */
         return gs_absent_save(core, update) != 0 ? GS_ENOMEM : gs_members_leave(core, update);
     case GS_CORE_TRUNCATED:
         return gs_truncate_done(core, event->truncated.error, event->truncated.result);

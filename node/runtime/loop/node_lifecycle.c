@@ -1,6 +1,7 @@
 /* Creates the parts of a node, and closes them. */
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
+#include "node/core/commands.h"
 #include "node/core/compare/compare.h"
 #include "node/core/state/cells.h"
 #include "node/runtime/loop/node_impl.h"
@@ -270,6 +271,16 @@ void gs_node_shut(struct gs_node *node) {
     gs_node_end_waits(node);
 }
 
+/* A background job may still wait for a load or a commit, and the node cannot stop before that job does. */
+static void abandon_commands(struct gs_node *node) {
+    struct gs_update update = {0};
+    gs_commands_abandon(node->core, &update);
+    for (uint32_t i = 0; i < update.answer_count; i++) {
+        gs_gateway_answer(node->gateway, update.answers[i]);
+    }
+    gs_update_clear(&update);
+}
+
 void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *context) {
     if (!node->stopping) { /* one that failed does not leave: it is missed */
         gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_LEAVE});
@@ -280,6 +291,7 @@ void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *con
     node->closing = 1;
     gs_rewriter_give_up(&node->rewriter, node->gateway, GS_ESHUTDOWN);
     if (node->core != NULL) {
+        abandon_commands(node);
         gs_cells_abandon(node->core);
     }
     gs_core_free(node->core);

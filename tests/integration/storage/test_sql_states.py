@@ -5,7 +5,9 @@ usage: test_sql_states.py GLOBALSTATE [CASE…]
 import json
 import pathlib
 import random
+import signal
 import sys
+import time
 import unittest
 import urllib.parse
 from typing import Any
@@ -39,13 +41,13 @@ def read_api(node: Node, types: tuple[str, ...]) -> dict[str, list[Any]]:
     return found
 
 
+def setUpModule() -> None:
+    Case.server = unittest.enterModuleContext(Postgres())
+
+
 class Case(unittest.TestCase):
     server: Postgres
     regions: tuple[str, ...] = (EU,)
-
-    @classmethod
-    def setUpClass(cls) -> None:
-        cls.server = cls.enterClassContext(Postgres())
 
     def setUp(self) -> None:
         self.cluster = self.enterContext(Cluster(PROGRAM, regions=self.regions, start=False))
@@ -116,6 +118,18 @@ class TwoRegions(Case):
         self.cluster[US].kill()  # so that the expired aggregate is only hidden
         self.node.write("player/guest", op("expire", inSeconds=1))
         wait_for("the expiry", lambda: "player/guest" not in self.table())
+
+    def test_a_stop_ends_a_read_that_waits_for_a_commit(self) -> None:
+        session = "SELECT pid FROM pg_stat_activity WHERE application_name = 'globalstate states'"
+        self.cluster.start()
+        self.cluster.wait_linked()
+        wait_for("the job's connection", lambda: self.sql(session))
+        with self.server.transaction("LOCK delta_log IN SHARE MODE", self.database()):
+            self.cluster[US].write("player/ada", increment("/gold"))
+            time.sleep(1.5)  # Nothing shows that the job has begun to read. An earlier stop must work too.
+            self.node.send_signal(signal.SIGTERM)
+            wait_for("the job's end", lambda: not self.sql(session))
+        self.assertEqual(self.node.wait(), 0)
 
 
 class OneRegion(Case):
