@@ -4,6 +4,7 @@ usage: test_single_region.py PROGRAM"""
 import json
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import unittest
@@ -27,11 +28,6 @@ class SingleRegion(unittest.TestCase):
         self.node: Node = self.cluster["first"]
         self.data = Path(self.node.directory, "data")
         self.key, self.trust = self.data / "main.key", self.data / "main.trust"
-
-    def use_postgres(self) -> Postgres:
-        server: Postgres = self.enterContext(Postgres())
-        self.cluster.extra["DATABASE_URL"] = server.url()
-        return server
 
     def earn(self, total: int) -> None:
         self.node.start()
@@ -64,10 +60,11 @@ class SingleRegion(unittest.TestCase):
         self.assertIn(self.trust.read_text().strip(), self.node.log())
 
     def test_a_database_that_is_down_is_not_empty(self) -> None:
-        server = self.use_postgres()
+        server: Postgres = self.enterContext(Postgres(start=False))
+        self.cluster.extra["DATABASE_URL"] = server.url()
 
         def start_before_server() -> None:
-            server.stop()
+            server.stop(signal.SIGINT)  # After a crash, its start would synchronize every file.
             self.node.start(wait=False)
             wait_for("the node waits", lambda: self.node.log().count("serves HTTP") == self.node.starts)
             self.assertFalse(self.key.exists())
@@ -85,6 +82,15 @@ class SingleRegion(unittest.TestCase):
         self.assertFalse(self.key.exists())
         saved.rename(self.key)
         self.earn(200)
+        self.check_commands_need_no_further_settings(server)
+
+    def check_commands_need_no_further_settings(self, server: Postgres) -> None:
+        backup = f"{self.cluster.directory}/backup"
+        self.command("verify")
+        self.assertEqual(json.loads(self.command("backup", backup, "--json"))["region"], "main")
+        self.cluster.extra["DATABASE_URL"] = server.create("restored")
+        self.command("restore", backup)
+        self.earn(300)
 
     def test_simultaneous_starts_create_one_key(self) -> None:
         self.cluster.extra["GS_DATA_DIR"] = str(self.data)
@@ -128,16 +134,6 @@ class SingleRegion(unittest.TestCase):
         self.command("retire", "main", "--url", f"http://127.0.0.1:{self.node.http_port}",
                      "--token-file", self.cluster.token_file)
         self.node.stop()
-        self.earn(200)
-
-    def test_commands_need_no_further_settings(self) -> None:
-        server = self.use_postgres()
-        self.earn(100)
-        backup = f"{self.cluster.directory}/backup"
-        self.command("verify")
-        self.assertEqual(json.loads(self.command("backup", backup, "--json"))["region"], "main")
-        self.cluster.extra["DATABASE_URL"] = server.create("restored")
-        self.command("restore", backup)
         self.earn(200)
 
     def test_a_cluster_setting_needs_an_identity(self) -> None:
