@@ -170,6 +170,7 @@ unit_tests = [
   ['cached_reader', files('test_cached_reader.c'), [service, runtime, core_fixture]],
   ['rebuilder', files('test_rebuilder.c'), [runtime]],
   ['pacing', files('test_pacing.c'), [runtime]],
+  ['sql_states_job', files('test_sql_states_job.c'), [runtime]],
   ['loss_reports', files('test_loss_reports.c'), [service]],
   ['recent', files('test_recent.c'), [service]],
   ['subscription_work', files('test_subscription_work.c'), [subscriptions]],

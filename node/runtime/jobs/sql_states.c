@@ -19,7 +19,8 @@ enum {
     RETRY_MS = 1000,
     NAMES_MAX = 128 * 1024, /* a scan finds the changes of further aggregates */
     READS_MAX = 64,
-    READ_BYTES = 1024 * 1024 /* of one step, as estimated from the largest state of the previous one */
+    READS_AT_ONCE = 8,       /* limits the memory if large states follow small ones */
+    READ_BYTES = 1024 * 1024 /* of one step; `reads_max` estimates how many states fit */
 };
 
 /* The queues, by priority. FOUND has the results of a scan. */
@@ -53,6 +54,7 @@ struct gs_sql_states {
     struct gs_state_page page;
     struct gs_slice last; /* the last name that a step of the scan covers, in the page's arena; empty at the end */
     uint32_t reads_max;
+    uint32_t taken; /* the rows to write, of which the page counts only those that were read */
     int read_error, table_error;
 };
 
@@ -211,33 +213,47 @@ static void fill_row(struct gs_state_row *row, const struct gs_view *view) {
     row->updated_at = gs_slice_make(time, (size_t)(time_end - time));
 }
 
-/* A state can be newer than its stamp. Its name is then outdated again, so the row is corrected. */
-static void write_rows(struct gs_sql_states *job) {
-    struct gs_read_key keys[READS_MAX];
-    struct gs_state_row *rows[READS_MAX];
+/* Reads the next few of the taken rows, and adds them to the page. The command owns their states. */
+static int read_rows(struct gs_sql_states *job, struct gs_command *read, size_t *bytes) {
+    struct gs_read_key keys[READS_AT_ONCE];
+    struct gs_state_row *rows[READS_AT_ONCE];
     uint32_t count = 0;
-    for (struct gs_state_row *row = job->page.rows; row < job->page.rows + job->page.count; row++) {
+    while (job->page.count < job->taken && count < READS_AT_ONCE) {
+        struct gs_state_row *row = &job->page.rows[job->page.count++];
         if (row->stamp != 0 && gs_name_split(row->name, &keys[count].aggregate_type, &keys[count].aggregate_id)) {
             rows[count++] = row;
         }
     }
-    struct gs_command *read = gs_command_new(GS_COMMAND_READ);
-    if (read != NULL && count > 0) {
+    if (count > 0) {
         read->request.read = (struct gs_read_request){.keys = keys, .count = count};
         gs_gateway_call(job->config.gateway, read);
     }
-    job->read_error = read != NULL ? read->error : GS_ENOMEM;
     size_t fitting = job->reads_max + count < READS_MAX ? job->reads_max + count : READS_MAX;
-    for (uint32_t i = 0; job->read_error == 0 && i < count; i++) {
+    for (uint32_t i = 0; read->error == 0 && i < count; i++) {
         const struct gs_view *view = read->result.read.views[i];
         if (view->exists && !view->is_volatile) {
             fill_row(rows[i], view);
+            *bytes += view->json.length;
             fitting = fitting * view->json.length > READ_BYTES ? READ_BYTES / view->json.length : fitting;
         }
     }
     job->reads_max = fitting > 0 ? (uint32_t)fitting : 1;
+    return read->error;
+}
+
+/* A state can be newer than its stamp. Its name is then outdated again, so the row is corrected. */
+static void write_rows(struct gs_sql_states *job) {
+    struct gs_command *reads[READS_MAX];
+    size_t count = 0, bytes = 0;
+    job->taken = job->page.count;
+    for (job->page.count = 0; job->read_error == 0 && job->page.count < job->taken && bytes < READ_BYTES; count++) {
+        reads[count] = gs_command_new(GS_COMMAND_READ);
+        job->read_error = reads[count] != NULL ? read_rows(job, reads[count], &bytes) : GS_ENOMEM;
+    }
     job->table_error = job->read_error == 0 ? job->table->write(job->table, &job->page) : 0;
-    gs_command_free(read);
+    while (count > 0) {
+        gs_command_free(reads[--count]);
+    }
 }
 
 static void step(void *context) {
@@ -269,11 +285,17 @@ static void advance_scan(struct gs_sql_states *job) {
 
 static void finish_writing(struct gs_sql_states *job, int error) {
     const bool is_outage = job->table_error == GS_ESTORE || error == GS_EOVERLOADED; /* no row is the cause */
+    for (uint32_t i = job->page.count; i < job->taken; i++) {
+        enqueue(job, mark_outdated(job, job->page.rows[i].name, FOUND), FOUND);
+    }
     for (struct item *item = TAILQ_FIRST(&job->queues[WRITING]), *next = NULL; item != NULL; item = next) {
         next = TAILQ_NEXT(item, link);
         if (error != 0) {
             item->is_outdated = true;
             enqueue(job, item, is_outage ? FOUND : FAILED);
+        } else if (!item->is_erased && job->items.count > NAMES_MAX) { /* busy names must leave room for the scan */
+            request_scan(job, job->config.interval_ms / 2);
+            drop(job, item);
         } else if (item->is_outdated || (item->needs_rest && !item->is_erased)) {
             enqueue(job, item, RESTING);
         } else {
