@@ -182,6 +182,15 @@ struct gs_slice gs_event_cursor_actor(const struct gs_event_cursor *cursor) {
     return gs_erased_show_actor(cursor->past->reader->erased, cursor->event->actor, cursor->event->clock);
 }
 
+struct gs_slice gs_event_cursor_detached(const struct gs_event_cursor *cursor) {
+    const struct gs_event *event = cursor->event;
+    struct gs_erased *erased = cursor->past->reader->erased;
+    GS_ASSERT(event != NULL);
+    const bool is_hidden = gs_erased_hides_actor(erased, event->actor, event->clock) ||
+                           gs_erased_hides_data(erased, event->detached, event->clock);
+    return is_hidden ? (struct gs_slice){0} : event->detached;
+}
+
 /* A vector clock includes its own event. An event before the floor of its type may have no version and no clock. */
 static bool is_plausible(const struct gs_event_cursor *cursor, const struct gs_event_change *change, uint64_t version,
                          const struct gs_version_vector *vector) {

@@ -67,8 +67,9 @@ bool gs_event_cursor_is_owned(const struct gs_event_cursor *cursor);
 bool gs_event_cursor_has_foreign(const struct gs_event_cursor *cursor);
 /* True if `change`, which is in the cursor's record, belongs to this shard. */
 bool gs_event_cursor_owns(const struct gs_event_cursor *cursor, const struct gs_event_change *change);
-/* The current event's actor as responses show it, even with `past->keeps_actors`. */
+/* The current event's actor and detached data as responses show them, even with `past->keeps_actors`. */
 struct gs_slice gs_event_cursor_actor(const struct gs_event_cursor *cursor);
+struct gs_slice gs_event_cursor_detached(const struct gs_event_cursor *cursor);
 /* Reads the version that `change` of the current event produced, and its vector clock unless `ret_vector` is NULL.
  * Calls in log order take constant time. A result that contradicts the event or the visited entry is damage. */
 int gs_event_cursor_version(const struct gs_event_cursor *cursor, const struct gs_event_change *change,

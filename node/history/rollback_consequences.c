@@ -309,13 +309,10 @@ static const char *find_protection(const struct gs_consequences_goal *goal, cons
     return is_migration ? "migration" : uses_once_name(event) ? "once" : NULL;
 }
 
-/* The search reads the data of erased subjects, which its result must not show. Returns false when out of memory. */
+/* Returns false when out of memory. */
 static bool keep_player(struct search *search, struct gs_slice *player) {
-    const struct gs_event *event = search->cursor.event;
-    struct gs_erased *erased = search->past.reader->erased;
     struct gs_actor_id id;
-    if (!gs_actor_find_player(event->detached, &id) || gs_erased_hides_actor(erased, event->actor, event->clock) ||
-        gs_erased_hides_data(erased, event->detached, event->clock)) {
+    if (!gs_actor_find_player(gs_event_cursor_detached(&search->cursor), &id)) {
         return true;
     }
     *player = gs_actor_id_text(&id);
