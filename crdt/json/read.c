@@ -5,13 +5,14 @@
 #include "crdt/json/token.h"
 
 #include <globalstate/heap.h>
-#include <globalstate/json.h>
+#include <globalstate/json_response.h>
 
 #include <stdio.h>
 #include <string.h>
 
 enum {
     DEPTH_MAX = GS_VALUE_DEPTH_MAX + 8,
+    RESPONSE_DEPTH_MAX = 48,
     TEXT_BYTES_MAX = 1 << 30, /* keeps offsets in 32 bits: an encoding has at most 9 bytes for 3 of text */
 };
 
@@ -41,7 +42,7 @@ struct parser {
     uint32_t nodes_left;
     int depth;
     int depth_max;
-    struct level levels[DEPTH_MAX];
+    struct level levels[RESPONSE_DEPTH_MAX];
 };
 
 static struct member *member_at(const struct parser *parser, uint32_t number) {
@@ -344,7 +345,9 @@ static int report(const struct parser *parser, int error, struct gs_problem *pro
                           (size_t)(parser->text.at - parser->text.start));
 }
 
-static int parse(const char *text, size_t length, int depth_max, bool rounds, struct gs_buffer *out,
+enum mode { EXACT, ROUNDED, RESPONSE };
+
+static int parse(const char *text, size_t length, int depth_max, enum mode mode, struct gs_buffer *out,
                  struct gs_problem *problem) {
     static const uint8_t none[1];
     if (length > TEXT_BYTES_MAX) {
@@ -352,13 +355,13 @@ static int parse(const char *text, size_t length, int depth_max, bool rounds, st
     }
     const uint8_t *start = length > 0 ? (const uint8_t *)text : none;
     struct parser parser = {
-        .text = {.start = start, .at = start, .end = start + length, .rounds = rounds},
+        .text = {.start = start, .at = start, .end = start + length, .rounds = mode == ROUNDED},
         .out = out,
         .base = out->length,
         .members = {.memory = out->memory},
         .spare = {.memory = out->memory},
-        .nodes_left = GS_VALUE_NODES_MAX,
-        .depth_max = depth_max < DEPTH_MAX ? depth_max : DEPTH_MAX,
+        .nodes_left = mode == RESPONSE ? UINT32_MAX : GS_VALUE_NODES_MAX,
+        .depth_max = mode == RESPONSE || depth_max < DEPTH_MAX ? depth_max : DEPTH_MAX,
     };
     int result = out->failed != 0 ? out->failed : read_text(&parser);
     if (result != 0) {
@@ -370,10 +373,14 @@ static int parse(const char *text, size_t length, int depth_max, bool rounds, st
 }
 
 int gs_json_parse(const char *text, size_t length, int depth_max, struct gs_buffer *out, struct gs_problem *problem) {
-    return parse(text, length, depth_max, false, out, problem);
+    return parse(text, length, depth_max, EXACT, out, problem);
 }
 
 int gs_json_parse_rounded(const char *text, size_t length, int depth_max, struct gs_buffer *out,
                           struct gs_problem *problem) {
-    return parse(text, length, depth_max, true, out, problem);
+    return parse(text, length, depth_max, ROUNDED, out, problem);
+}
+
+int gs_json_parse_response(struct gs_slice text, struct gs_buffer *out, struct gs_problem *problem) {
+    return parse((const char *)text.bytes, text.length, RESPONSE_DEPTH_MAX, RESPONSE, out, problem);
 }

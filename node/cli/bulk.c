@@ -4,11 +4,13 @@
 #include "node/cli/command_line.h"
 #include "node/cli/convergence.h"
 
+#include <globalstate/json_response.h>
+
 #include <inttypes.h>
 #include <signal.h>
 #include <string.h>
 
-enum { DEPTH = GS_VALUE_DEPTH_MAX + 8, CONFLICTS_MAX = 3, CATCH_UP_MS = 10000 };
+enum { CONFLICTS_MAX = 3, CATCH_UP_MS = 10000 };
 
 static atomic_bool is_interrupted;
 
@@ -49,7 +51,7 @@ static bool should_retry(void *context, const struct gs_sender_connection *conne
     const struct gs_buffer *body = &connection->answer.body;
     job->response.length = 0;
     if (connection->error != 0 || body->length == 0 ||
-        gs_json_parse((const char *)body->bytes, body->length, DEPTH, &job->response, NULL) != 0) {
+        gs_json_parse_response(gs_contents_of(body), &job->response, NULL) != 0) {
         job->response.length = 0;
     }
     if (gs_bulk_is_stopped(job) || gs_bulk_has_code(job, "home_unreachable") || gs_bulk_has_code(job, "draining") ||
@@ -110,7 +112,7 @@ int gs_bulk_fetch(struct gs_sender_connection *connection, struct gs_shard shard
         return gs_problem_set(problem, GS_EIO, "", "%.*s returned %s", (int)strcspn(path, "?"), path, why);
     }
     response->length = 0;
-    return gs_json_parse((const char *)answer->body.bytes, answer->body.length, DEPTH, response, problem);
+    return gs_json_parse_response(gs_contents_of(&answer->body), response, problem);
 }
 
 static void note_region(const char *command, bool warns, struct gs_slice region, bool *is_incomplete) {

@@ -101,7 +101,21 @@ static struct gs_event_group *prepare_round(struct command *command, struct gs_r
     return groups;
 }
 
-/* Names the canceled events that came after one which stays in effect, on an aggregate that may connect the two. */
+/* Returns an amount that `event` took from a counter which `cause` had raised, or NULL. */
+static const struct gs_found_amount *find_spent(const struct gs_found_event *event,
+                                                const struct gs_found_event *cause) {
+    for (const struct gs_found_amount *spent = event->amounts; spent != NULL; spent = spent->next) {
+        for (const struct gs_found_amount *gain = cause->amounts; spent->by < 0 && gain != NULL; gain = gain->next) {
+            if (gain->by > 0 && gain->aggregate == spent->aggregate && gs_slice_compare(gain->path, spent->path) == 0) {
+                return spent;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* Names the canceled events that came after one which stays in effect, on an aggregate that may connect the two. The
+ * node does not say whether a match depends on another one, so their amounts are compared. */
 static void report_refunds(const struct gs_found_shard *shard, struct gs_rollback_run *run) {
     const uint32_t count = shard->matches.count + shard->dependents.count;
     for (void *each = NULL; (each = gs_table_next(&shard->aggregates, each)) != NULL;) {
@@ -111,7 +125,7 @@ static void report_refunds(const struct gs_found_shard *shard, struct gs_rollbac
         const struct gs_found_event *event = event_at(shard, i);
         for (uint32_t j = 0; !event->is_done && j < event->count; j++) {
             struct gs_found_aggregate *on = event->aggregates[j];
-            if (on->is_binding && on->is_changed[false] && (on->blocked == NULL || event->ms < on->blocked->ms)) {
+            if (on->is_changed[run->is_dry_run] && (on->blocked == NULL || event->ms < on->blocked->ms)) {
                 on->blocked = event;
             }
         }
@@ -120,8 +134,10 @@ static void report_refunds(const struct gs_found_shard *shard, struct gs_rollbac
         const struct gs_found_event *event = event_at(shard, i);
         for (uint32_t j = 0; event->is_done && j < event->count; j++) {
             const struct gs_found_event *cause = event->aggregates[j]->blocked;
-            if (cause != NULL && cause->ms <= event->ms) {
-                gs_rollback_report_add_refund(&run->report, event, cause);
+            const struct gs_found_amount *spent = cause != NULL ? find_spent(event, cause) : NULL;
+            if (cause != NULL && cause->ms <= event->ms &&
+                (spent != NULL || (event->aggregates[j]->is_binding && !run->is_dry_run))) {
+                gs_rollback_report_add_refund(&run->report, event, cause, spent);
                 break;
             }
         }

@@ -30,7 +30,8 @@ int gs_rollback_resemblance(struct gs_slice a, struct gs_slice b) {
 
 static int add_sample(void *context, struct gs_slice event) {
     struct sample *sample = context;
-    const struct gs_slice value = gs_map_text(event, sample->member);
+    const bool is_in_data = strcmp(sample->member, "reason") == 0;
+    const struct gs_slice value = gs_map_text(is_in_data ? gs_map_get(event, "data") : event, sample->member);
     const int score = gs_rollback_resemblance(value, gs_characters_of(sample->wanted));
     if (value.length > 0 && (sample->best[0] == '\0' || score > sample->score)) {
         (void)snprintf(sample->best, sizeof sample->best, "%.*s", (int)value.length, (const char *)value.bytes);
@@ -53,6 +54,9 @@ void gs_rollback_suggest_filter(struct gs_shards *shards, const struct gs_event_
     struct sample newest = {.member = "timestamp", .wanted = ""};
     struct sample type = {.member = "eventType", .wanted = filter->event_type};
     struct sample actor = {.member = "actor", .wanted = name};
+    struct sample reason = {.member = "reason", .wanted = filter->taken_back};
+    const struct gs_event_filter period = {
+        .since_ms = filter->since_ms, .until_ms = filter->until_ms, .taken_back = reason.wanted != NULL ? "" : NULL};
     struct gs_event_filter anytime = *filter;
     struct gs_event_filter any_type = *filter;
     struct gs_event_filter other = *filter;
@@ -64,8 +68,9 @@ void gs_rollback_suggest_filter(struct gs_shards *shards, const struct gs_event_
         (void)snprintf(subject, sizeof subject, "%s%s", has_prefix ? "player:" : "", name);
         other.subject = subject;
         if (take_sample(shards, &other, &newest)) {
-            gs_print("Did you mean --subject %s? It matches events, including those that servers wrote for a player.\n",
-                     subject);
+            gs_print(
+                "Did you mean --subject %s%s? It matches events, including those that servers wrote for a player.\n",
+                subject, filter->subject != NULL && filter->actor != NULL ? " without --actor" : "");
             return;
         }
     }
@@ -77,6 +82,15 @@ void gs_rollback_suggest_filter(struct gs_shards *shards, const struct gs_event_
     } else if (name != NULL && take_sample(shards, &other, &actor)) {
         gs_print("%s matches nothing. The most similar actor is %s. For a player, use --subject player:SUB.\n", name,
                  actor.best);
+    } else if (reason.wanted != NULL && take_sample(shards, &period, &reason)) {
+        gs_print("--take-back matches nothing. The most similar reason in the period is \"%s\".\n", reason.best);
+    } else if (type.wanted != NULL && take_sample(shards, &period, &type)) {
+        gs_print(
+            "Neither filter matches an event. Did you mean --event-type %s? For a player, use --subject player:SUB.\n",
+            type.best);
+    } else {
+        gs_print("The period has no %s. Check --since, --until and --url.\n",
+                 reason.wanted != NULL ? "rollback with a reason" : "event of a client");
     }
 }
 

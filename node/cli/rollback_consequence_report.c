@@ -33,13 +33,6 @@ static uint64_t count_key(struct gs_consequence_report *report, struct gs_table 
     return ++tally->count;
 }
 
-static uint64_t read_count(struct gs_slice map, const char *name) {
-    const struct gs_slice value = gs_map_get(map, name);
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_read_uint(&reader);
-}
-
 /* Appends `form`, in which {NAME} stands for the text of that member. */
 static void write_form(const char *form, struct gs_slice shown, struct gs_buffer *out) {
     for (const char *open; (open = strchr(form, '{')) != NULL; form = strchr(open, '}') + 1) {
@@ -74,8 +67,8 @@ void gs_consequence_report_add(struct gs_consequence_report *report, struct gs_s
     for (struct gs_items each = gs_items_of(gs_map_get(shown, "uncertain")); gs_items_next(&each);) {
         gs_places_add(&report->places, each.value, each.value);
     }
-    report->overwrites += read_count(shown, "overwrites");
-    report->round_players += read_count(shown, "otherPlayers");
+    report->overwrites += (uint64_t)gs_rollback_integer(shown, "overwrites");
+    report->round_players += (uint64_t)gs_rollback_integer(shown, "otherPlayers");
     report->other_players =
         report->round_players > report->other_players ? report->round_players : report->other_players;
     report->caveat.length = 0;

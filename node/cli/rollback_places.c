@@ -44,7 +44,7 @@ static void *find_entry(struct gs_places *places, char kind, const struct gs_sli
 }
 
 static void write_json(struct gs_slice aggregate, struct gs_slice place, struct gs_buffer *out) {
-    static const char *const names[] = {"aggregateType", "aggregateId", "path", "reason", "eventType"};
+    static const char *const names[] = {"aggregateType", "aggregateId", "path", "timer", "reason", "eventType"};
     gs_json_object(out, NULL);
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         const struct gs_slice value = gs_map_get(i < 2 ? aggregate : place, names[i]);
@@ -64,12 +64,17 @@ void gs_places_add(struct gs_places *places, struct gs_slice aggregate, struct g
     const struct gs_slice code = gs_map_text(place, "reason");
     const bool offers_keep = gs_slice_is(code, "deleted_aggregate");
     const struct gs_slice spared = offers_keep ? gs_map_text(place, "eventType") : gs_characters_of("");
+    const struct gs_slice timer = gs_map_text(place, "timer");
+    char timer_name[160];
+    (void)snprintf(timer_name, sizeof timer_name, "timer/%.*s", (int)timer.length,
+                   timer.length > 0 ? (const char *)timer.bytes : "");
     char reason[256];
     (void)snprintf(reason, sizeof reason, ": %.*s%s%.*s", (int)code.length, (const char *)code.bytes,
                    offers_keep ? "; to spare the deleting events, add --keep " : "", (int)spared.length,
                    (const char *)spared.bytes);
     struct gs_slice parts[] = {gs_map_text(aggregate, "aggregateType"), gs_map_text(aggregate, "aggregateId"),
-                               gs_map_text(place, "path"), gs_characters_of(reason)};
+                               timer.length > 0 ? gs_characters_of(timer_name) : gs_map_text(place, "path"),
+                               gs_characters_of(reason)};
     const size_t known = places->known.count;
     if (known == 0) {
         randombytes_buf(places->known.secret, sizeof places->known.secret);

@@ -17,13 +17,6 @@ struct counter {
     long double change;          /* exact for 64 bits, and a larger sum does not overflow */
 };
 
-static int64_t integer_of(struct gs_slice map, const char *name) {
-    const struct gs_slice value = gs_map_get(map, name);
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_read_int(&reader);
-}
-
 static void write_member(struct gs_slice map, const char *name, const char *after, struct gs_buffer *out) {
     gs_terminal_escape(gs_map_text(map, name), out);
     gs_buffer_text(out, after);
@@ -53,7 +46,8 @@ static void add_counter(struct gs_rollback_report *report, struct gs_slice aggre
     write_member(shown, "path", "", &key);
     struct counter *counter = key.failed == 0 ? find_counter(report, gs_contents_of(&key)) : NULL;
     if (counter != NULL) {
-        counter->change += (long double)integer_of(shown, "after") - (long double)integer_of(shown, "before");
+        counter->change +=
+            (long double)gs_rollback_integer(shown, "after") - (long double)gs_rollback_integer(shown, "before");
     } else {
         report->notes.failed = GS_ENOMEM;
     }
@@ -108,12 +102,12 @@ static void add_differences(struct gs_rollback_report *report, struct gs_slice a
         }
         gs_buffer_byte(out, '\n');
     }
-    report->omitted_differences += each.left + (uint64_t)integer_of(aggregate, "differencesOmitted");
+    report->omitted_differences += each.left + (uint64_t)gs_rollback_integer(aggregate, "differencesOmitted");
 }
 
 void gs_rollback_report_add(struct gs_rollback_report *report, struct gs_slice response) {
     struct gs_buffer *notes = &report->notes;
-    report->canceled += (uint64_t)integer_of(response, "canceled");
+    report->canceled += (uint64_t)gs_rollback_integer(response, "canceled");
     for (struct gs_items each = gs_items_of(gs_map_get(gs_map_get(response, "consequences"), "dependents"));
          gs_items_next(&each);) {
         report->followed += gs_consequence_report_add_dependent(&report->consequences, each.value);
@@ -139,7 +133,7 @@ void gs_rollback_report_add(struct gs_rollback_report *report, struct gs_slice r
         for (struct gs_items item = gs_items_of(gs_map_get(each.value, "keptSeasons")); gs_items_next(&item);) {
             begin_note("kept: ", each.value, item.value, notes);
             write_member(item.value, "kept", " of season ", notes);
-            gs_buffer_printf(notes, "%" PRId64 "\n", integer_of(item.value, "season"));
+            gs_buffer_printf(notes, "%" PRId64 "\n", gs_rollback_integer(item.value, "season"));
         }
     }
 }
@@ -168,10 +162,20 @@ void gs_rollback_report_add_failure(struct gs_rollback_report *report, const str
 }
 
 void gs_rollback_report_add_refund(struct gs_rollback_report *report, const struct gs_found_event *event,
-                                   const struct gs_found_event *cause) {
-    char detail[160];
-    (void)snprintf(detail, sizeof detail, "it is canceled, but its possible cause %s stays in effect", cause->id);
-    write_event("refund: ", event, detail, &report->notes, &report->refunds_json);
+                                   const struct gs_found_event *cause, const struct gs_found_amount *spent) {
+    struct gs_buffer detail = {0};
+    if (spent != NULL) {
+        const struct gs_slice name = spent->aggregate->entry.key;
+        gs_buffer_printf(&detail, "canceling it returns %" PRIu64 " to %.*s %.*s", -(uint64_t)spent->by,
+                         (int)name.length, (const char *)name.bytes, (int)spent->path.length,
+                         (const char *)spent->path.bytes);
+    }
+    gs_buffer_printf(&detail, "%s, but its possible cause %s stays in effect", spent != NULL ? "" : "it is canceled",
+                     cause->id);
+    gs_buffer_byte(&detail, '\0');
+    write_event("refund: ", event, detail.failed == 0 ? (const char *)detail.bytes : cause->id, &report->notes,
+                &report->refunds_json);
+    gs_buffer_close(&detail);
 }
 
 static void write_list(const char *name, const struct gs_buffer *items, struct gs_buffer *out) {

@@ -30,9 +30,9 @@ struct gs_rollback_report {
 void gs_rollback_report_add(struct gs_rollback_report *report, struct gs_slice response);
 /* Counts and names an event that has a `failure`. */
 void gs_rollback_report_add_failure(struct gs_rollback_report *report, const struct gs_found_event *event);
-/* Names an event that is canceled, although it may depend on `cause`, which is not. */
+/* Names an event that is canceled, although it may depend on `cause`, which is not. `spent` may be NULL. */
 void gs_rollback_report_add_refund(struct gs_rollback_report *report, const struct gs_found_event *event,
-                                   const struct gs_found_event *cause);
+                                   const struct gs_found_event *cause, const struct gs_found_amount *spent);
 /* Appends the whole report as members of a JSON object. */
 void gs_rollback_report_write_json(const struct gs_rollback_report *report, struct gs_buffer *out);
 /* Prints the report on stdout. Returns 0 or GS_ENOMEM. */

@@ -27,13 +27,26 @@ struct search {
     struct gs_problem problem;
 };
 
+int64_t gs_rollback_integer(struct gs_slice map, const char *name) {
+    const struct gs_slice value = gs_map_get(map, name);
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    return gs_read_int(&reader);
+}
+
 static int fetch(struct search *search, const char *path, struct gs_slice body) {
     return gs_bulk_fetch(&search->connection, search->shards->current, path, body, &search->response, &search->problem);
 }
 
 /* This request also fails for a token with aggregate patterns, from which the search hides events. */
 static int check_retention(struct search *search) {
-    const int error = fetch(search, "/rollback?dryRun=true", gs_characters_of("{\"events\":[]}"));
+    const struct gs_slice body = gs_characters_of("{\"events\":[]}");
+    int error = fetch(search, "/rollback?dryRun=true&differences=all", body);
+    search->shard->reports_places = error == 0;
+    if (error != 0 && search->connection.answer.status == 400) {
+        search->problem = (struct gs_problem){0};
+        error = fetch(search, "/rollback?dryRun=true", body);
+    }
     if (error != 0) {
         return error;
     }
@@ -98,6 +111,23 @@ static int append(struct gs_arena *arena, struct gs_event_group *group, struct g
     return error;
 }
 
+/* Returns false when out of memory. */
+static bool add_amounts(struct gs_arena *arena, struct gs_slice change, const struct gs_found_aggregate *aggregate,
+                        struct gs_found_event *event) {
+    for (struct gs_items op = gs_items_of(gs_map_get(change, "ops")); gs_items_next(&op);) {
+        if (gs_slice_is(gs_map_text(op.value, "op"), "increment")) {
+            struct gs_found_amount amount = {event->amounts, aggregate, gs_map_text(op.value, "path"),
+                                             gs_rollback_integer(op.value, "by")};
+            amount.path.bytes = gs_arena_copy(arena, amount.path.bytes, amount.path.length);
+            event->amounts = gs_arena_copy(arena, &amount, sizeof amount);
+            if (amount.path.bytes == NULL || event->amounts == NULL) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs_slice shown,
                  struct gs_event_group *list, struct gs_problem *problem) {
     struct gs_table *table = &found->shards[shard.index].aggregates;
@@ -128,7 +158,7 @@ int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs
             continue;
         }
         struct gs_found_aggregate *aggregate = find_aggregate(found, table, change);
-        if (aggregate == NULL) {
+        if (aggregate == NULL || !add_amounts(&found->arena, change, aggregate, event)) {
             return GS_ENOMEM;
         }
         event->aggregates[event->count++] = aggregate;

@@ -28,6 +28,14 @@ struct gs_found_aggregate {
     bool is_changed[2]; /* by the rollback, and in its dry run */
 };
 
+/* An increment of a counter. */
+struct gs_found_amount {
+    const struct gs_found_amount *next;
+    const struct gs_found_aggregate *aggregate;
+    struct gs_slice path;
+    int64_t by;
+};
+
 struct gs_found_event {
     const char *id;
     uint64_t ms;       /* of its timestamp */
@@ -36,6 +44,7 @@ struct gs_found_event {
     bool is_timer_run; /* it depends on the event that set its timer */
     uint32_t count;
     struct gs_found_aggregate **aggregates;
+    const struct gs_found_amount *amounts; /* known only for a match */
     /* The remaining members belong to the thread that cancels the group. */
     bool is_done;
     bool is_held;   /* it has a `failure`, and this round does not try it again */
@@ -60,6 +69,7 @@ struct gs_found_shard {
     struct gs_table aggregates;
     char last_rollback[80];    /* the id of the newest one before this run, or empty */
     bool reports_consequences; /* false for a node of release 0.5 */
+    bool reports_places;       /* and differences; false up to release 0.6 */
 };
 
 /* Zero-initialize it, and free it with gs_found_close. It owns all events, lists and groups. */
@@ -71,6 +81,8 @@ struct gs_found_events {
     bool is_incomplete; /* a node may lack matching events; the reason was printed */
 };
 
+/* Returns an integer member of a parsed response, or 0. */
+int64_t gs_rollback_integer(struct gs_slice map, const char *name);
 /* Adds the matching events of `shards->current`. Omits internal events, and those that changed only erased aggregates.
  * Returns an exit status, and prints the reason if it is not 0. */
 int gs_rollback_search(const struct gs_shards *shards, const struct gs_event_filter *filter,

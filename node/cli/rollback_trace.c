@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-enum { TIMEOUT_S = 600 };
+enum { TIMEOUT_S = 600, PROBED_EVENTS_MAX = 128 };
 
 struct id {
     const char *text;
@@ -23,7 +23,7 @@ static int compare_ids(const void *a, const void *b) {
 }
 
 static void write_body(const struct gs_rollback_options *options, struct gs_found_event *const *events, uint32_t count,
-                       struct gs_buffer *out) {
+                       bool wants_all_places, struct gs_buffer *out) {
     struct id *ids = calloc(count, sizeof *ids);
     if (ids == NULL) {
         out->failed = GS_ENOMEM;
@@ -45,6 +45,9 @@ static void write_body(const struct gs_rollback_options *options, struct gs_foun
     }
     gs_json_end_array(out);
     gs_rollback_write_options(options, options->follows, out);
+    if (wants_all_places) {
+        gs_json_bool(out, "allUncertain", true);
+    }
     gs_json_end_object(out);
     free(ids);
 }
@@ -58,15 +61,20 @@ struct trace {
     struct gs_problem problem;
 };
 
+/* Closes `body`. */
+static int post(struct trace *trace, const char *path, struct gs_buffer *body) {
+    const int error = body->failed != 0 ? body->failed
+                                        : gs_bulk_fetch(&trace->connection, trace->shards->current, path,
+                                                        gs_contents_of(body), &trace->response, &trace->problem);
+    gs_buffer_close(body);
+    return error;
+}
+
 static int fetch(struct trace *trace, struct gs_found_event *const *events, uint32_t count) {
     struct gs_buffer body = {0};
-    write_body(trace->run->options, events, count, &body);
-    const int error = body.failed != 0
-                          ? body.failed
-                          : gs_bulk_fetch(&trace->connection, trace->shards->current, "/rollback/consequences",
-                                          gs_contents_of(&body), &trace->response, &trace->problem);
-    gs_buffer_close(&body);
-    return error;
+    write_body(trace->run->options, events, count, trace->found->shards[trace->shards->current.index].reports_places,
+               &body);
+    return post(trace, "/rollback/consequences", &body);
 }
 
 /* Applies the last response to the pending events. Returns the result of gs_found_hold. */
@@ -91,6 +99,36 @@ static int hold_pending(const struct trace *trace, const struct gs_found_shard *
     return gs_found_hold(pending->events, pending->count);
 }
 
+/* Marks the held events that an earlier rollback has canceled as done. Returns 0 or an error. */
+static int release_canceled(struct trace *trace, struct gs_found_event *const *events, uint32_t count) {
+    if (count <= PROBED_EVENTS_MAX) {
+        struct gs_buffer body = {0};
+        gs_buffer_text(&body, "{\"events\":[");
+        for (uint32_t i = 0; i < count; i++) {
+            gs_json_text(&body, NULL, events[i]->id);
+        }
+        gs_buffer_text(&body, "]}");
+        const int error = post(trace, "/rollback?dryRun=true&consequences=false", &body);
+        const struct gs_slice plan = gs_contents_of(&trace->response);
+        if (error != 0 || gs_rollback_integer(plan, "canceled") >= count) {
+            return error;
+        }
+        const bool is_canceled = gs_items_of(gs_map_get(plan, "aggregates")).left == 0;
+        for (uint32_t i = 0; is_canceled && i < count; i++) {
+            free(events[i]->failure);
+            events[i]->failure = NULL;
+            events[i]->is_held = false;
+            events[i]->is_done = true;
+            trace->run->report.done++;
+        }
+        if (is_canceled || count == 1) {
+            return 0;
+        }
+    }
+    const int error = release_canceled(trace, events, count / 2);
+    return error != 0 ? error : release_canceled(trace, events + count / 2, count - count / 2);
+}
+
 /* A held match may itself depend on another match, which only a search without the held one shows. */
 static int hold_blocked(struct trace *trace, const struct gs_found_shard *shard) {
     struct gs_event_group pending = {0};
@@ -106,6 +144,14 @@ static int hold_blocked(struct trace *trace, const struct gs_found_shard *shard)
             count += !others[count]->is_held;
         }
         result = count > 0 ? fetch(trace, others, count) : 0;
+    }
+    uint32_t held = 0;
+    for (uint32_t i = 0; result == 0 && i < shard->matches.count; i++) {
+        others[held] = shard->matches.events[i];
+        held += others[held]->is_held;
+    }
+    if (held > 0) {
+        (void)release_canceled(trace, others, held); /* After an error, they are reported as blocked. */
     }
     free((void *)others);
     return result;
@@ -168,6 +214,11 @@ int gs_rollback_trace(const struct gs_shards *shards, struct gs_found_events *fo
         gs_http_client_limit(trace.connection.client, TIMEOUT_S);
         error = trace_slices(&trace, &shard->matches);
         error = error == 0 && run->options->follows ? hold_blocked(&trace, shard) : error;
+        if (!shard->reports_places) {
+            gs_consequence_report_fail(
+                &run->report.consequences,
+                "a node of release 0.6 does not name the places where items can be lost or doubled");
+        }
     }
     gs_buffer_close(&trace.response);
     gs_sender_disconnect(&trace.connection);

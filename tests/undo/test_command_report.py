@@ -77,6 +77,32 @@ class Report(unittest.TestCase):
                          [[{"path": "/gold", "before": 2, "after": 1}]] * 120)
         self.assertEqual(len({each["aggregateId"] for each in whole["uncertain"]}), 120)
 
+    def test_large_and_deep_values(self) -> None:
+        self.write("joined", a=[increment("/gold", 1)])
+        self.write(self.name, a=[assign("/a" * 14, json.loads("[" * 14 + "]" * 14))])
+        for number in range(14):
+            self.write(self.name, a=[assign(f"/b{number}", [0] * 20_000)])
+        self.assertEqual(len(json.loads(self.command("--dry-run", "--json"))["aggregates"][0]["differences"]), 15)
+
+    def test_very_many_places(self) -> None:
+        """The command of release 0.6 parses at most 262,144 values, of which a place takes 9."""
+        events = [self.write(kind, **{f"p{number}": [assign("/x", {f"s{slot}": value for slot in range(500)})]})
+                  for value, kind in enumerate((self.name, "played")) for number in range(60)]
+        cut = self.post("/rollback/consequences", {"events": [each["eventId"] for each in events[:60]]})
+        self.assertLess(9 * len(cut["uncertain"]), 262_000)
+        whole = json.loads(self.command("--dry-run", "--follow", "--json"))
+        self.assertEqual(len(whole["uncertain"]), len(cut["uncertain"]) + cut["uncertainOmitted"])
+
+    def test_a_refunded_match_is_named(self) -> None:
+        self.write(self.name, eve=[increment("/gold", 1000)], bob=[assign("/robbed", True)])
+        self.write(self.name, eve=[increment("/gold", -990)])
+        self.write(self.name, eve=[increment("/xp", -1)])
+        self.post(f"/state/{self.name}/bob/erase", {"reason": "requested"})
+        for mode in ("--dry-run", "--yes"):
+            output = self.command(mode, "--follow", status=1)
+            self.assertEqual(output.count("\nrefund: "), 1, output)
+            self.assertIn(f"returns 990 to {self.name}/eve /gold", output)
+
     def test_uncertain_places(self) -> None:
         players = [f"p{number}" for number in range(9)]
         for time, kind in enumerate(("joined", self.name, "played")):
@@ -96,6 +122,8 @@ class Report(unittest.TestCase):
                               (("--subject", "eve"), "--subject player:eve?"),
                               (("--subject", "player:nobody"), "player:nobody matches nothing"),
                               (("--event-type", self.name.replace("j", "")), f"--event-type {self.name}?"),
+                              (("--subject", "player:eve", "--actor", "x"), "without --actor?"),
+                              (("--subject", "x", "--event-type", self.name[1:]), f"--event-type {self.name}?"),
                               (("--until", "2021-01-01T00:00:00Z"), "outside the period")):
             self.assertIn(advice, self.command("--yes", *words))
         for invalid in (("--subject", ""), ("--take-back", "x"), ("--follow", "--no-consequences")):
@@ -126,6 +154,7 @@ class Report(unittest.TestCase):
         output = self.command("--yes", "--follow", reason=reason)
         after = self.states(*ids)
         self.assertNotEqual(after, before)
+        self.assertIn(f'period is "{reason}"', self.take_back(output.replace("(gold)", "(glod)")))
         second = self.take_back(output)
         self.assertIn("Canceled 0 events", self.take_back(output))
         self.assertEqual(self.states(*ids), before)

@@ -95,6 +95,12 @@ class Rounds(unittest.TestCase):
         self.assertEqual((response.json["code"], self.gems()), ("insufficient_rights", [395, 605]))
         self.check_blocked("eve")
 
+    def test_a_canceled_match_is_not_blocked(self):
+        succeed(self.node.call("POST", "/rollback", {"events": [self.write(self.name, eve=7)]}))
+        self.write("kept", eve=-10)
+        for mode in ("--dry-run", "--yes"):
+            self.assertIn("0 aggregates; 1 were already canceled, 2 cannot", self.follow(mode)[1])
+
     def test_a_market_does_not_spread_an_obstacle(self):
         self.write("kept", eve=-10)
         self.write("traded", eve=-20, market=20)

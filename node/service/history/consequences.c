@@ -167,6 +167,17 @@ static void write_timer(const struct gs_pending_timer *timer, struct gs_buffer *
     gs_json_end_object(out);
 }
 
+/* The command of release 0.6 fails on a response with more than GS_VALUE_NODES_MAX values. Returns how many places can
+ * follow `json` without causing that. */
+static uint32_t count_fitting_places(const struct gs_buffer *json) {
+    enum { PLACE_NODES = 11, LAST_NODES = 20 + GS_CONSEQUENCES_KEPT_TYPES_MAX };
+    size_t nodes = LAST_NODES;
+    for (size_t i = 0; i < json->length; i++) {
+        nodes += strchr("[{,:", json->bytes[i]) != NULL;
+    }
+    return nodes < GS_VALUE_NODES_MAX ? (uint32_t)(GS_VALUE_NODES_MAX - nodes) / PLACE_NODES : 0;
+}
+
 static void write_places(const struct gs_consequences *found, uint32_t limit, struct gs_buffer *out) {
     gs_json_array(out, "uncertain");
     for (uint32_t i = 0; i < found->place_count && i < limit; i++) {
@@ -181,6 +192,9 @@ static void write_places(const struct gs_consequences *found, uint32_t limit, st
         gs_json_end_object(out);
     }
     gs_json_end_array(out);
+    if (found->place_count > limit) {
+        gs_json_uint(out, "uncertainOmitted", found->place_count - limit);
+    }
 }
 
 static void write_unmatched(const struct gs_consequences *found, const struct gs_consequences_goal *goal,
@@ -205,7 +219,8 @@ static void write_unmatched(const struct gs_consequences *found, const struct gs
 
 /* Each list has at most `limit` items. `failure` is NULL, or says why the search ended early. */
 static int write_consequences(const struct gs_consequences *found, const struct gs_consequences_goal *goal,
-                              const struct gs_past *past, uint32_t limit, const char *failure, struct gs_buffer *out) {
+                              const struct gs_past *past, uint32_t limit, bool fits_places, const char *failure,
+                              struct gs_buffer *out) {
     gs_json_object(out, NULL);
     const int error = write_types(found, out);
     if (found->shortfalls != NULL) {
@@ -227,7 +242,7 @@ static int write_consequences(const struct gs_consequences *found, const struct 
     }
     gs_json_end_array(out);
     if (found->place_count > 0) {
-        write_places(found, limit, out);
+        write_places(found, fits_places ? count_fitting_places(out) : limit, out);
     }
     if (failure == NULL) {
         write_unmatched(found, goal, out);
@@ -255,7 +270,7 @@ int gs_consequences_trace(const struct gs_past *past, struct gs_consequences_goa
     }
     const char *why = error == 0 ? NULL : failure.code == error ? failure.detail : gs_error_message(error);
     out->length = 0;
-    return write_consequences(found, &goal, past, GS_ROLLBACK_NAMED_MAX, why, out);
+    return write_consequences(found, &goal, past, GS_ROLLBACK_NAMED_MAX, false, why, out);
 }
 
 int gs_consequences_extend(struct gs_consequences *found, struct gs_rollback_goal *goal, struct gs_problem *problem) {
@@ -305,6 +320,7 @@ int gs_consequences_write_rules(const struct gs_past *past, const struct gs_read
 /* --- POST /rollback/consequences --- */
 
 struct inquiry {
+    bool wants_all_places;
     struct gs_consequences_goal goal;
     struct gs_rollback_event *events; /* those of `goal` */
 };
@@ -359,7 +375,8 @@ static int search(struct gs_request *request, struct gs_response *response, stru
     if (error == 0 || error == GS_ETOOBIG) {
         const char *failure = error != 0 ? fault->problem.detail : NULL;
         response->status = 200;
-        error = write_consequences(&found, &inquiry->goal, &look.past, UINT32_MAX, failure, &response->body);
+        error = write_consequences(&found, &inquiry->goal, &look.past, UINT32_MAX, !inquiry->wants_all_places, failure,
+                                   &response->body);
         fault->problem = (struct gs_problem){0};
     }
     gs_consequences_close(&found);
@@ -370,8 +387,8 @@ static int search(struct gs_request *request, struct gs_response *response, stru
 
 int gs_handle_find_rollback_consequences(struct gs_request *request, struct gs_response *response,
                                          struct gs_fault *fault) {
-    static const char *const names[] = {"events", "follow", "keep", "keepTimers"};
-    struct gs_slice members[4];
+    static const char *const names[] = {"events", "follow", "keep", "keepTimers", "allUncertain"};
+    struct gs_slice members[5];
     struct gs_slice body = {0};
     struct inquiry *inquiry = gs_step_state(request, sizeof *inquiry, NULL);
     (void)response;
@@ -380,8 +397,9 @@ int gs_handle_find_rollback_consequences(struct gs_request *request, struct gs_r
     }
     inquiry->goal.events_max = GS_CONSEQUENCES_EVENTS_MAX;
     int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &body, fault);
-    error = error != 0 ? error : gs_members_read(body, "", names, 4, members, &fault->problem);
+    error = error != 0 ? error : gs_members_read(body, "", names, 5, members, &fault->problem);
     error = error != 0 ? error : read_events(members[0], &request->arena, inquiry, &fault->problem);
     error = error != 0 ? error : gs_consequences_read_options(body, &request->arena, &inquiry->goal, &fault->problem);
+    error = error != 0 ? error : read_flag(body, "allUncertain", &inquiry->wants_all_places, &fault->problem);
     return error != 0 ? error : gs_await_look(request, search);
 }

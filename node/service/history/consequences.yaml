@@ -6,8 +6,9 @@
     x-aggregates: unrestricted
     summary: Find the consequences of canceling many events
     description: |
-      Returns the `consequences` of `POST /rollback` for more events than one rollback can name, with complete lists. It
-      writes nothing. The result is the same after some or all of the events have been canceled, except that it omits
+      Returns the `consequences` of `POST /rollback` for more events than one rollback can name. Its lists are complete,
+      unless `uncertainOmitted` is present. It writes nothing.
+      The result is the same after some or all of the events have been canceled, except that it omits
       dependent events that are canceled too. With shards, it must name its shard.
     requestBody:
       required: true
@@ -35,6 +36,7 @@ ConsequencesRequest:
     follow: {type: boolean, description: "As in `EventsRollback`."}
     keep: {$ref: "#/components/schemas/KeptEventTypes"}
     keepTimers: {type: boolean, description: "As in `EventsRollback`."}
+    allUncertain: {type: boolean, description: "Lists all `uncertain` places, even if the response then has over 262,144 JSON values."}
 EventIdOrOffset:
   description: An event's ID, or a number to add to the last part of the ID before it.
   oneOf: [{type: string}, {type: integer, format: int64, minimum: 1}]
@@ -93,6 +95,9 @@ Consequences:
       type: array
       description: The places where an item can be lost, halved or doubled. Absent if there are none.
       items: {$ref: "#/components/schemas/UncertainPlace"}
+    uncertainOmitted:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: The number of further places, which `POST /rollback/consequences` lists with `allUncertain`. Absent if 0.
     unmatchedKeep:
       type: array
       description: The types in `keep` that spare no event. Absent if there are none, or if the search ended early.

@@ -70,10 +70,10 @@ export type ConflictValue = { value: unknown; type?: string; region: Region; seq
 export type Consequences = { dependentTypes: Array<{ eventType: Name; count: Count; kept: Count }>; shortfalls?: Array<{
     aggregateType: Name; aggregateId: Name; obstacle: RollbackObstacle }>; dependents: DependentEvent[];
     brokenRules: BrokenRules; pendingTimers: Array<{ aggregateType: Name; aggregateId: Name; key: string;
-    action: string; dueAt: Time }>; uncertain?: UncertainPlace[]; unmatchedKeep?: Name[]; overwrites: Count;
-    otherPlayers: Count; caveat: string; incomplete?: string };
+    action: string; dueAt: Time }>; uncertain?: UncertainPlace[]; uncertainOmitted?: Count; unmatchedKeep?: Name[];
+    overwrites: Count; otherPlayers: Count; caveat: string; incomplete?: string };
 export type ConsequencesRequest = { events: EventIdOrOffset[]; follow?: boolean; keep?: KeptEventTypes;
-    keepTimers?: boolean };
+    keepTimers?: boolean; allUncertain?: boolean };
 export type Count = number;
 export type DependentEvent = { eventId: string; timestamp: Time; eventType: Name; actor: string; player?: string;
     cause: "bound" | "absent" | "gain" | "timer"; aggregateType: Name; aggregateId: Name; path: Pointer; timer?: string;
