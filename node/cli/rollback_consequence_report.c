@@ -7,7 +7,6 @@
 #include <globalstate/json_document.h>
 
 #include <inttypes.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,17 +17,10 @@ struct tally {
 
 /* Counts the key once more, and returns its new count. */
 static uint64_t count_key(struct gs_consequence_report *report, struct gs_table *table, struct gs_slice key) {
-    if (table->count == 0) {
-        randombytes_buf(table->secret, sizeof table->secret);
-    }
-    struct tally *tally = (struct tally *)gs_table_find(table, key);
+    struct tally *tally = gs_rollback_intern(table, &report->arena, key, sizeof *tally);
     if (tally == NULL) {
-        key.bytes = gs_arena_copy(&report->arena, key.bytes, key.length);
-        tally = gs_arena_copy(&report->arena, &(struct tally){.entry.key = key}, sizeof *tally);
-        if (tally == NULL || key.bytes == NULL || gs_table_insert(table, &tally->entry) != 0) {
-            report->kept_lines.failed = GS_ENOMEM;
-            return 0;
-        }
+        report->kept_lines.failed = GS_ENOMEM;
+        return 0;
     }
     return ++tally->count;
 }

@@ -2,11 +2,11 @@
 
 #include "node/base/items.h"
 #include "node/base/system/terminal.h"
+#include "node/cli/rollback_search.h"
 
 #include <globalstate/json_document.h>
 
 #include <inttypes.h>
-#include <sodium.h>
 #include <string.h>
 
 /* Beyond a small group, only a new path is an example, so that many timestamps do not hide one item. */
@@ -32,12 +32,8 @@ static void *find_entry(struct gs_places *places, char kind, const struct gs_sli
         gs_buffer_text(&key, parts[i].length > 0 ? separators[i] : "");
         gs_terminal_escape(parts[i], &key);
     }
-    struct gs_table_entry *entry = key.failed == 0 ? gs_table_find(&places->known, gs_contents_of(&key)) : NULL;
-    if (entry == NULL && key.failed == 0 && (entry = gs_arena_alloc(&places->arena, size)) != NULL) {
-        memset(entry, 0, size);
-        entry->key = gs_slice_make(gs_arena_copy(&places->arena, key.bytes, key.length), key.length);
-        entry = entry->key.bytes != NULL && gs_table_insert(&places->known, entry) == 0 ? entry : NULL;
-    }
+    void *entry =
+        key.failed == 0 ? gs_rollback_intern(&places->known, &places->arena, gs_contents_of(&key), size) : NULL;
     places->json.failed = entry == NULL ? GS_ENOMEM : places->json.failed;
     gs_buffer_close(&key);
     return entry;
@@ -76,9 +72,6 @@ void gs_places_add(struct gs_places *places, struct gs_slice aggregate, struct g
                                timer.length > 0 ? gs_characters_of(timer_name) : gs_map_text(place, "path"),
                                gs_characters_of(reason)};
     const size_t known = places->known.count;
-    if (known == 0) {
-        randombytes_buf(places->known.secret, sizeof places->known.secret);
-    }
     const struct gs_table_entry *entry = find_entry(places, 'e', parts, sizeof *entry);
     if (entry == NULL || places->known.count == known) {
         return;

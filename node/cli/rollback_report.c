@@ -7,7 +7,6 @@
 #include <globalstate/json_document.h>
 
 #include <inttypes.h>
-#include <sodium.h>
 #include <stdlib.h>
 
 enum { DIFFERENCES_MAX = 100, VALUE_BYTES_MAX = 200 };
@@ -22,29 +21,13 @@ static void write_member(struct gs_slice map, const char *name, const char *afte
     gs_buffer_text(out, after);
 }
 
-/* Returns NULL when out of memory. */
-static struct counter *find_counter(struct gs_rollback_report *report, struct gs_slice key) {
-    if (report->counters.count == 0) {
-        randombytes_buf(report->counters.secret, sizeof report->counters.secret);
-    }
-    void *known = gs_table_find(&report->counters, key);
-    if (known != NULL) {
-        return known;
-    }
-    struct counter *counter = gs_arena_alloc(&report->arena, sizeof *counter);
-    key.bytes = gs_arena_copy(&report->arena, key.bytes, key.length);
-    if (counter == NULL || key.bytes == NULL) {
-        return NULL;
-    }
-    *counter = (struct counter){.entry.key = key};
-    return gs_table_insert(&report->counters, &counter->entry) == 0 ? counter : NULL;
-}
-
 static void add_counter(struct gs_rollback_report *report, struct gs_slice aggregate, struct gs_slice shown) {
     struct gs_buffer key = {0};
     write_member(aggregate, "aggregateType", " ", &key);
     write_member(shown, "path", "", &key);
-    struct counter *counter = key.failed == 0 ? find_counter(report, gs_contents_of(&key)) : NULL;
+    struct counter *counter =
+        key.failed == 0 ? gs_rollback_intern(&report->counters, &report->arena, gs_contents_of(&key), sizeof *counter)
+                        : NULL;
     if (counter != NULL) {
         counter->change +=
             (long double)gs_rollback_integer(shown, "after") - (long double)gs_rollback_integer(shown, "before");

@@ -27,6 +27,19 @@ struct search {
     struct gs_problem problem;
 };
 
+void *gs_rollback_intern(struct gs_table *table, struct gs_arena *arena, struct gs_slice key, size_t size) {
+    if (table->count == 0) {
+        randombytes_buf(table->secret, sizeof table->secret);
+    }
+    struct gs_table_entry *entry = gs_table_find(table, key);
+    if (entry != NULL || (entry = gs_arena_alloc(arena, size)) == NULL) {
+        return entry;
+    }
+    memset(entry, 0, size);
+    entry->key = gs_slice_make(gs_arena_copy(arena, key.bytes, key.length), key.length);
+    return entry->key.bytes != NULL && gs_table_insert(table, entry) == 0 ? entry : NULL;
+}
+
 int64_t gs_rollback_integer(struct gs_slice map, const char *name) {
     const struct gs_slice value = gs_map_get(map, name);
     struct gs_reader reader;
@@ -85,24 +98,6 @@ struct gs_found_aggregate *gs_found_lookup(const struct gs_found_shard *shard, s
     return (struct gs_found_aggregate *)gs_table_find(&shard->aggregates, gs_characters_of(name));
 }
 
-/* Returns NULL when out of memory. */
-static struct gs_found_aggregate *find_aggregate(struct gs_found_events *found, struct gs_table *table,
-                                                 struct gs_slice item) {
-    char name[NAME_SIZE];
-    write_name(item, name);
-    struct gs_table_entry *entry = gs_table_find(table, gs_characters_of(name));
-    if (entry != NULL) {
-        return (struct gs_found_aggregate *)entry;
-    }
-    struct gs_found_aggregate *aggregate = gs_arena_alloc(&found->arena, sizeof *aggregate);
-    const void *key = gs_arena_copy(&found->arena, name, strlen(name));
-    if (aggregate == NULL || key == NULL) {
-        return NULL;
-    }
-    *aggregate = (struct gs_found_aggregate){.entry.key = gs_slice_make(key, strlen(name))};
-    return gs_table_insert(table, &aggregate->entry) == 0 ? aggregate : NULL;
-}
-
 static int append(struct gs_arena *arena, struct gs_event_group *group, struct gs_found_event *event) {
     const int error = gs_arena_grow(arena, (void *)&group->events, group->count, &group->capacity, 2, sizeof(void *));
     if (error == 0) {
@@ -157,7 +152,10 @@ int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs
         if (!gs_aggregate_type_is_revocable(type)) {
             continue;
         }
-        struct gs_found_aggregate *aggregate = find_aggregate(found, table, change);
+        char name[NAME_SIZE];
+        write_name(change, name);
+        struct gs_found_aggregate *aggregate =
+            gs_rollback_intern(table, &found->arena, gs_characters_of(name), sizeof *aggregate);
         if (aggregate == NULL || !add_amounts(&found->arena, change, aggregate, event)) {
             return GS_ENOMEM;
         }
@@ -414,7 +412,6 @@ int gs_rollback_search(const struct gs_shards *shards, const struct gs_event_fil
                             .found = found,
                             .shard = &found->shards[shards->current.index],
                             .connection.client = gs_http_client_new(shards->url, shards->token)};
-    randombytes_buf(search.shard->aggregates.secret, sizeof search.shard->aggregates.secret);
     int error = search.connection.client != NULL
                     ? gs_bulk_catch_up(shards, true, &found->is_incomplete, &search.problem)
                     : GS_ENOMEM;

@@ -81,6 +81,9 @@ struct gs_found_events {
     bool is_incomplete; /* a node may lack matching events; the reason was printed */
 };
 
+/* Returns the entry of a table, which may be zero-initialized, or NULL when out of memory. A new entry has `size`
+ * zeroed bytes and a copy of the key, both in `arena`. */
+void *gs_rollback_intern(struct gs_table *table, struct gs_arena *arena, struct gs_slice key, size_t size);
 /* Returns an integer member of a parsed response, or 0. */
 int64_t gs_rollback_integer(struct gs_slice map, const char *name);
 /* Adds the matching events of `shards->current`. Omits internal events, and those that changed only erased aggregates.

@@ -338,6 +338,14 @@ class Consequences(unittest.TestCase):
         self.assertNotIn("pending timer", output)
         self.assertEqual((self.state("a"), self.timers()), ({"gold": 5}, []))
 
+    def test_a_replaced_timer_is_named(self):
+        self.write("joined", a=gold(5))
+        succeed(self.node.call("POST", "/actions/start", {"type": self.name, "id": "a", "delay": 3600_000},
+                               None, player("replaced")))
+        self.start("a", delay=7200_000)
+        self.assertIn(f"uncertain: {self.name}/a timer/job: overwritten",
+                      self.roll_back("--actor", "player:replaced", "--dry-run"))
+
     def test_a_repeated_run_is_not_dependent(self):
         self.write("joined", a=gold(5))
         self.start("a")
