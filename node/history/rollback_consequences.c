@@ -436,7 +436,7 @@ struct ending {
     const struct gs_aggregate *result;
 };
 
-static int add_if_short(const struct ending *ending) {
+static int add_if_short(const struct ending *ending, uint64_t now_ms) {
     struct gs_consequences *found = ending->found;
     const struct gs_window *window = &ending->replay->window;
     struct gs_shortfall shortfall = {.aggregate = ending->key};
@@ -444,7 +444,7 @@ static int add_if_short(const struct ending *ending) {
     for (uint32_t i = 0; i < window->count && !changes; i++) {
         changes = window->events[i].is_named && !window->events[i].is_canceled;
     }
-    const int error = changes && !gs_rollback_has_expired(window->now)
+    const int error = changes && !gs_rollback_has_expired(window->now, now_ms)
                           ? gs_rollback_check_counters(ending->result, &shortfall.obstacle)
                           : 0;
     if (error != GS_EBOUND) {
@@ -486,7 +486,7 @@ static int conclude(struct search *search, struct gs_replay *replay, struct gs_c
                        : gs_replay_finish(replay, schema, search->goal->follows, search->goal->keeps_timers,
                                           &ending.result, &violations);
     error = error != 0 ? error : gs_aggregate_visit_timers(ending.result, add_if_pending, &ending);
-    error = error != 0 || !search->goal->follows ? error : add_if_short(&ending);
+    error = error != 0 || !search->goal->follows ? error : add_if_short(&ending, search->goal->now_ms);
     error = error != 0 ? error : gs_replay_visit_places(replay, add_twin_place, &ending);
     for (uint32_t i = 0; error == 0 && i < violations.count; i++) {
         struct gs_broken_rule broken = {ending.key, violations.items[i]};

@@ -32,6 +32,7 @@ struct gs_consequences_goal {
     /* These describe the rollback. They determine what it leaves behind, but not which events are dependent. */
     bool follows, keeps_timers;
     uint64_t events_max;
+    uint64_t now_ms; /* the wall time, which decides what has expired */
     struct gs_consequences_resources resources;
 };
 

@@ -1,8 +1,6 @@
 /* Finds the reasons for which a rollback cannot be written, and the rules that it would break. */
 #include "node/history/rollback_plan.h"
 
-#include "node/base/clock.h"
-
 #include <globalstate/expiry.h>
 #include <globalstate/rights.h>
 
@@ -96,7 +94,7 @@ int gs_rollback_check_bounds(const struct gs_rollback_plan *plan, struct gs_prob
     return gs_rollback_check_counters(plan->target, problem);
 }
 
-bool gs_rollback_has_expired(const struct gs_aggregate *state) {
+bool gs_rollback_has_expired(const struct gs_aggregate *state, uint64_t now_ms) {
     struct gs_expiry expiry;
-    return gs_aggregate_expiry(state, &expiry) && !expiry.is_left && expiry.at_ms <= gs_wall_ms();
+    return gs_aggregate_expiry(state, &expiry) && !expiry.is_left && expiry.at_ms <= now_ms;
 }

@@ -119,7 +119,7 @@ int gs_rollback_check_bounds(const struct gs_rollback_plan *plan, struct gs_prob
 /* The same check for the state that a rollback would leave. */
 int gs_rollback_check_counters(const struct gs_aggregate *state, struct gs_problem *problem);
 /* Returns true if the expiry time has passed. The counters of such an aggregate prevent no rollback. */
-bool gs_rollback_has_expired(const struct gs_aggregate *state);
+bool gs_rollback_has_expired(const struct gs_aggregate *state, uint64_t now_ms);
 
 /* True if the plan must not be written. Canceling selected events is recorded even if it has no visible effect yet. */
 bool gs_rollback_plan_is_empty(const struct gs_rollback_plan *plan);

@@ -72,6 +72,7 @@ static int proceed(void *context, size_t held, size_t wanted) {
 static int search(struct run *run) {
     run->granted_bytes = gs_cache_budget_total() / GRANTED_SHARE;
     run->renewed_ms = gs_mono_ms();
+    run->goal.now_ms = gs_wall_ms();
     run->goal.resources = (struct gs_consequences_resources){gs_cache_budget_share(REPLAY_BYTES_MAX), proceed, run};
     const int error = gs_consequences_find(run->past, &run->goal, run->found, run->problem);
     if (run->is_large) {

@@ -1,6 +1,7 @@
 #include "node/service/history/rollback_set.h"
 
 #include "node/base/assertion.h"
+#include "node/base/clock.h"
 #include "node/core/timers/timers.h"
 #include "node/history/event_cursor.h"
 #include "node/history/locate.h"
@@ -225,7 +226,7 @@ static int plan_part(struct gs_rollback_part *part, const struct gs_past *past, 
     error = error != 0 || part->plan.count == 0 || !part->plan.lacks_history ? error : check_rollbacks(part, past);
     error = error != 0 || part->plan.count == 0 ? error : gs_rollback_check_size(&part->plan, &part->obstacle);
     part->has_plan = error == 0;
-    part->has_expired = error == 0 && gs_rollback_has_expired(part->plan.before);
+    part->has_expired = error == 0 && gs_rollback_has_expired(part->plan.before, gs_wall_ms());
     return error != 0 || part->plan.count == 0 || part->has_expired
                ? error
                : gs_rollback_check_bounds(&part->plan, &part->obstacle);
