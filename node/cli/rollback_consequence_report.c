@@ -7,7 +7,6 @@
 #include <globalstate/json_document.h>
 
 #include <inttypes.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,26 +17,12 @@ struct tally {
 
 /* Counts the key once more, and returns its new count. */
 static uint64_t count_key(struct gs_consequence_report *report, struct gs_table *table, struct gs_slice key) {
-    if (table->count == 0) {
-        randombytes_buf(table->secret, sizeof table->secret);
-    }
-    struct tally *tally = (struct tally *)gs_table_find(table, key);
+    struct tally *tally = gs_rollback_intern(table, &report->arena, key, sizeof *tally);
     if (tally == NULL) {
-        key.bytes = gs_arena_copy(&report->arena, key.bytes, key.length);
-        tally = gs_arena_copy(&report->arena, &(struct tally){.entry.key = key}, sizeof *tally);
-        if (tally == NULL || key.bytes == NULL || gs_table_insert(table, &tally->entry) != 0) {
-            report->kept_lines.failed = GS_ENOMEM;
-            return 0;
-        }
+        report->kept_lines.failed = GS_ENOMEM;
+        return 0;
     }
     return ++tally->count;
-}
-
-static uint64_t read_count(struct gs_slice map, const char *name) {
-    const struct gs_slice value = gs_map_get(map, name);
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_read_uint(&reader);
 }
 
 /* Appends `form`, in which {NAME} stands for the text of that member. */
@@ -74,8 +59,8 @@ void gs_consequence_report_add(struct gs_consequence_report *report, struct gs_s
     for (struct gs_items each = gs_items_of(gs_map_get(shown, "uncertain")); gs_items_next(&each);) {
         gs_places_add(&report->places, each.value, each.value);
     }
-    report->overwrites += read_count(shown, "overwrites");
-    report->round_players += read_count(shown, "otherPlayers");
+    report->overwrites += (uint64_t)gs_rollback_integer(shown, "overwrites");
+    report->round_players += (uint64_t)gs_rollback_integer(shown, "otherPlayers");
     report->other_players =
         report->round_players > report->other_players ? report->round_players : report->other_players;
     report->caveat.length = 0;

@@ -27,13 +27,39 @@ struct search {
     struct gs_problem problem;
 };
 
+void *gs_rollback_intern(struct gs_table *table, struct gs_arena *arena, struct gs_slice key, size_t size) {
+    if (table->count == 0) {
+        randombytes_buf(table->secret, sizeof table->secret);
+    }
+    struct gs_table_entry *entry = gs_table_find(table, key);
+    if (entry != NULL || (entry = gs_arena_alloc(arena, size)) == NULL) {
+        return entry;
+    }
+    memset(entry, 0, size);
+    entry->key = gs_slice_make(gs_arena_copy(arena, key.bytes, key.length), key.length);
+    return entry->key.bytes != NULL && gs_table_insert(table, entry) == 0 ? entry : NULL;
+}
+
+int64_t gs_rollback_integer(struct gs_slice map, const char *name) {
+    const struct gs_slice value = gs_map_get(map, name);
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    return gs_read_int(&reader);
+}
+
 static int fetch(struct search *search, const char *path, struct gs_slice body) {
     return gs_bulk_fetch(&search->connection, search->shards->current, path, body, &search->response, &search->problem);
 }
 
 /* This request also fails for a token with aggregate patterns, from which the search hides events. */
 static int check_retention(struct search *search) {
-    const int error = fetch(search, "/rollback?dryRun=true", gs_characters_of("{\"events\":[]}"));
+    const struct gs_slice body = gs_characters_of("{\"events\":[]}");
+    int error = fetch(search, "/rollback?dryRun=true&differences=all", body);
+    search->shard->reports_places = error == 0;
+    if (error != 0 && search->connection.answer.status == 400) {
+        search->problem = (struct gs_problem){0};
+        error = fetch(search, "/rollback?dryRun=true", body);
+    }
     if (error != 0) {
         return error;
     }
@@ -72,30 +98,29 @@ struct gs_found_aggregate *gs_found_lookup(const struct gs_found_shard *shard, s
     return (struct gs_found_aggregate *)gs_table_find(&shard->aggregates, gs_characters_of(name));
 }
 
-/* Returns NULL when out of memory. */
-static struct gs_found_aggregate *find_aggregate(struct gs_found_events *found, struct gs_table *table,
-                                                 struct gs_slice item) {
-    char name[NAME_SIZE];
-    write_name(item, name);
-    struct gs_table_entry *entry = gs_table_find(table, gs_characters_of(name));
-    if (entry != NULL) {
-        return (struct gs_found_aggregate *)entry;
-    }
-    struct gs_found_aggregate *aggregate = gs_arena_alloc(&found->arena, sizeof *aggregate);
-    const void *key = gs_arena_copy(&found->arena, name, strlen(name));
-    if (aggregate == NULL || key == NULL) {
-        return NULL;
-    }
-    *aggregate = (struct gs_found_aggregate){.entry.key = gs_slice_make(key, strlen(name))};
-    return gs_table_insert(table, &aggregate->entry) == 0 ? aggregate : NULL;
-}
-
 static int append(struct gs_arena *arena, struct gs_event_group *group, struct gs_found_event *event) {
     const int error = gs_arena_grow(arena, (void *)&group->events, group->count, &group->capacity, 2, sizeof(void *));
     if (error == 0) {
         group->events[group->count++] = event;
     }
     return error;
+}
+
+/* Returns false when out of memory. */
+static bool add_amounts(struct gs_arena *arena, struct gs_slice change, const struct gs_found_aggregate *aggregate,
+                        struct gs_found_event *event) {
+    for (struct gs_items op = gs_items_of(gs_map_get(change, "ops")); gs_items_next(&op);) {
+        if (gs_slice_is(gs_map_text(op.value, "op"), "increment")) {
+            struct gs_found_amount amount = {event->amounts, aggregate, gs_map_text(op.value, "path"),
+                                             gs_rollback_integer(op.value, "by")};
+            amount.path.bytes = gs_arena_copy(arena, amount.path.bytes, amount.path.length);
+            event->amounts = gs_arena_copy(arena, &amount, sizeof amount);
+            if (amount.path.bytes == NULL || event->amounts == NULL) {
+                return false;
+            }
+        }
+    }
+    return true;
 }
 
 int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs_slice shown,
@@ -127,8 +152,11 @@ int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs
         if (!gs_aggregate_type_is_revocable(type)) {
             continue;
         }
-        struct gs_found_aggregate *aggregate = find_aggregate(found, table, change);
-        if (aggregate == NULL) {
+        char name[NAME_SIZE];
+        write_name(change, name);
+        struct gs_found_aggregate *aggregate =
+            gs_rollback_intern(table, &found->arena, gs_characters_of(name), sizeof *aggregate);
+        if (aggregate == NULL || !add_amounts(&found->arena, change, aggregate, event)) {
             return GS_ENOMEM;
         }
         event->aggregates[event->count++] = aggregate;
@@ -384,7 +412,6 @@ int gs_rollback_search(const struct gs_shards *shards, const struct gs_event_fil
                             .found = found,
                             .shard = &found->shards[shards->current.index],
                             .connection.client = gs_http_client_new(shards->url, shards->token)};
-    randombytes_buf(search.shard->aggregates.secret, sizeof search.shard->aggregates.secret);
     int error = search.connection.client != NULL
                     ? gs_bulk_catch_up(shards, true, &found->is_incomplete, &search.problem)
                     : GS_ENOMEM;
