@@ -139,6 +139,25 @@ static bool lacks_any_element(struct search *search, const struct gs_path *path,
     return any;
 }
 
+static int compare_dots(const void *a, const void *b) {
+    return gs_dot_compare(a, b);
+}
+
+/* True if the removed set had an element that an omitted event added, and the twin lacks. After a canceled rollback,
+ * the reference can have elements that the writer never saw. */
+static bool lacks_added_element(const struct gs_twin *twin, const struct gs_cleared *node, const struct gs_field *own) {
+    bool any = false;
+    for (uint32_t i = twin->count; !any && i-- > 0;) {
+        const struct gs_delta *delta = twin->entries[i].delta;
+        for (uint32_t j = 0; twin->entries[i].is_omitted && j < delta->count && !any; j++) {
+            const gs_dot dot = {.origin = delta->origin, .at = {delta->seq, delta->changes[j].index}};
+            any = bsearch(&dot, node->dots, node->dot_count, sizeof dot, compare_dots) != NULL &&
+                  !has_entry(twin, own, NULL, delta->changes[j].value);
+        }
+    }
+    return any;
+}
+
 static struct gs_slice read_register(const struct gs_field *field) {
     return gs_entry_value(gs_store_fun_latest(&field->store.fun));
 }
@@ -152,7 +171,8 @@ static bool lacks_contents(struct search *search, const struct gs_cleared *node,
                gs_slice_compare(read_register(own), read_register(other)) != 0;
     }
     if (node->type == GS_TYPE_SET || node->type == GS_TYPE_SET_RW) {
-        return names_omitted(search, node) && lacks_any_element(search, path, own);
+        return names_omitted(search, node) && lacks_any_element(search, path, own) &&
+               (names_canceled(search, node->dots, node->dot_count) || lacks_added_element(search->twin, node, own));
     }
     bool any = false;
     for (uint32_t i = 0; (node->type == GS_TYPE_LIST || node->type == GS_TYPE_LOG) && i < node->dot_count && !any;

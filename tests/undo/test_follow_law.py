@@ -22,6 +22,8 @@ REGRESSIONS = (150, 1049, 1120, 1771, 3093, 6069)
 DISTURBANCES = ("none", "play after the search", "interruption", "plain rollback")
 # These economies play only the basic game, so that their histories stay the same when the full game gains a move.
 BASIC = {*range(150), *REGRESSIONS}
+# In this economy of the full game, a player empties a set between a rollback and its cancellation.
+REGRESSIONS += (1772,)
 BASIC_KEEPABLE = ("pay", "give", "shop", "buy", "claim", "deliver", "wage", "summon", "parcel")
 CAUSES = ("bound of gold", "bound of gems", "bound of bag", "bound of potions", "bound of potions, at the maximum",
           "absent of bag", "absent of bag, as a whole", "absent of gear", "absent of gear, as a whole",
@@ -179,7 +181,7 @@ class Trial:
         disturbance = rng.choice(DISTURBANCES)
         self.counts[f"disturbance: {disturbance}"] += 1
         for day in range(2):
-            if day == 1 and self.number % 5 == 2:  # No economy of REGRESSIONS has such a number.
+            if day == 1 and self.number % 5 == 2:  # No basic economy of REGRESSIONS has such a number.
                 self.cancel_last_rollback()
             elif disturbance == "interruption":
                 self.cancel_some()
