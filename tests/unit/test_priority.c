@@ -17,6 +17,11 @@ static void read_niceness(void *context) {
     *(int *)context = getpriority(PRIO_PROCESS, 0);
 }
 
+static void read_niceness_below_loops(void *context) {
+    gs_priority_below_loops();
+    read_niceness(context);
+}
+
 static void ignore(void *context) {
     (void)context;
 }
@@ -48,8 +53,22 @@ static void test_only_background_work_yields_to_requests(void **state) {
     assert_int_equal(niceness_on_the_pool(false), getpriority(PRIO_PROCESS, 0));
 }
 
+static void test_a_helper_of_the_loops_ranks_with_requests(void **state) {
+    (void)state;
+    const struct gs_background_kind kind = {.step = read_niceness_below_loops};
+    struct gs_background job = {0};
+    struct gs_priority requests;
+    int niceness = NICEST + 1;
+    assert_int_equal(gs_priority_raise(false, &requests, NULL), 0);
+    assert_true(gs_background_start(&job, &kind, &niceness, GS_BACKGROUND_NEVER));
+    gs_background_await(&job, HOUR_MS);
+    gs_background_close(&job);
+    assert_int_equal(niceness, requests.niceness);
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_only_background_work_yields_to_requests)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_only_background_work_yields_to_requests),
+                                       cmocka_unit_test(test_a_helper_of_the_loops_ranks_with_requests)};
     const uid_t user = geteuid();
     if (setenv("UV_THREADPOOL_SIZE", "1", 1) != 0 || setrlimit(RLIMIT_NICE, &(struct rlimit){0}) != 0 ||
         (user == 0 && seteuid(NOBODY) != 0)) {

@@ -50,6 +50,10 @@ void gs_priority_batch(void) {
     }
 }
 
+void gs_priority_below_loops(void) {
+    (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + GS_PRIORITY_STEP_DOWN);
+}
+
 void gs_priority_background(void) {
     (void)set_policy(SCHED_OTHER, 0);
     if (getpriority(PRIO_PROCESS, 0) < background_niceness) {

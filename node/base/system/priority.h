@@ -35,6 +35,10 @@ void gs_priority_serve(const struct gs_priority *requests);
  * preempt the thread that wakes it. That thread can then queue more work before the loop runs. */
 void gs_priority_batch(void);
 
+/* For a thread that prepares output for an event loop. On busy processors, the loop then waits less for it, and the
+ * thread works in larger batches. It still outranks background work. This needs no privilege. */
+void gs_priority_below_loops(void);
+
 /* Lowers the calling thread for good, so that it outranks no thread that serves requests. This needs no privilege.
  * The step is small, because the thread must keep up under full load, and may hold a lock that a request needs. */
 void gs_priority_background(void);

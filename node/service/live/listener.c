@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/base/system/background.h"
+#include "node/base/system/priority.h"
 #include "node/runtime/gateway/news.h"
 #include "node/service/access/budget.h"
 #include "node/service/context.h"
@@ -307,6 +308,7 @@ static uint64_t idle_ms(struct gs_listeners *all) {
 static void begin_hub(void *context) {
     (void)context;
     (void)prctl(PR_SET_NAME, "listeners");
+    gs_priority_below_loops();
 }
 
 static void run_hub(void *context) {
