@@ -266,6 +266,7 @@ static int roll_back(struct command *command) {
     }
     if (shards->failed != gs_shards_selected(shards)) {
         print_matches(command);
+        gs_rollback_warn_of_erasures(shards, &command->filter);
     }
     gs_json_uint(&command->json, "matches", command->found.count);
     if (command->found.count == 0 && shards->failed == 0) {

@@ -199,7 +199,7 @@ static int fetch_page(struct search *search, struct gs_slice cursor) {
 static bool is_selected(const struct gs_event_filter *filter, struct gs_slice event) {
     const struct gs_slice data = gs_map_get(event, "data");
     if (filter->taken_back == NULL) {
-        return gs_event_type_is_revocable(gs_map_text(event, "eventType"));
+        return filter->event_type != NULL || gs_event_type_is_revocable(gs_map_text(event, "eventType"));
     }
     /* An erasure removes the reason. Such a rollback cannot be canceled, which the report then says. */
     return filter->taken_back[0] == '\0' || gs_map_get(data, "cancels").length == 0 ||

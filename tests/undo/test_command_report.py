@@ -42,8 +42,8 @@ class Report(unittest.TestCase):
     def states(self, *ids: str) -> list[Any]:
         return [self.node.state(f"{self.name}/{id}") for id in ids]
 
-    def command(self, *words: str, reason: str = "a test", status: int = 0) -> str:
-        done = self.cluster.run("rollback", "--since", "2020-01-01T00:00:00Z", "--reason", reason, *words,
+    def command(self, *words: str, reason: str = "a test", status: int = 0, since: str = "2020-01-01T00:00:00Z") -> str:
+        done = self.cluster.run("rollback", "--since", since, "--reason", reason, *words,
                                 *([] if "--event-type" in words else ["--event-type", self.name]),
                                 "--url", f"http://127.0.0.1:{self.node.http_port}",
                                 "--token-file", self.cluster.token_file)
@@ -131,6 +131,13 @@ class Report(unittest.TestCase):
         self.assertEqual(json.loads(self.command("--yes", "--json", "--subject", "nobody"))["canceled"], 0)
         self.command("--yes", "--subject", "player:eve")
         self.assertEqual(self.states("a"), [{"dan": 1}])
+
+    def test_an_erasure_that_hides_a_theft_is_named(self) -> None:
+        theft = self.event(self.name, eve=[increment("/gold", 9)], bob=[increment("/gems", -9)])
+        since = self.post("/events", {**theft, "metadata": {"player": player_id("eve")}})["timestamp"]
+        self.assertNotIn("was erased", self.command("--dry-run", "--subject", "player:eve", since=since))
+        self.post(f"/state/{self.name}/bob/erase", {"reason": "a request"})
+        self.assertIn("An aggregate was erased at", self.command("--dry-run", "--subject", "player:eve", since=since))
 
     def test_options_of_the_search(self) -> None:
         self.write(self.name, a=[assign("/axe", 1), assign("/bow", 1)])
