@@ -282,6 +282,17 @@ static uint64_t find_merge(const struct gs_window *window, const struct gs_windo
     return rollback > window->events && removes_bounded_counter(&rollback->delta) ? window->last : 0;
 }
 
+/* True if a write that the rollback has not seen replaces what it restores. Only a repair can record that place. */
+static bool has_new_place(const struct gs_rollback_plan *plan, const struct gs_window_event *rollback) {
+    bool is_replaced = false;
+    for (uint32_t i = 0; i < plan->uncertain_count; i++) {
+        const char *reason = plan->uncertain[i].reason;
+        is_replaced |= strcmp(reason, "type_changed") == 0 || strcmp(reason, "created_again") == 0;
+    }
+    const bool is_repair = rollback->named_count > rollback->cancel_count;
+    return is_replaced && !is_repair && !plan->lacks_history && plan->uncertain_count > rollback->uncertain_count;
+}
+
 /* Later events may have overwritten a wrong result. The repair is then written without operations, because a rollback
  * of those events must not begin with that result. */
 static int plan_repair(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_rollback_plan *plan) {
@@ -298,7 +309,8 @@ static int plan_repair(struct gs_window *window, const struct gs_rollback_goal *
         error = gs_window_load(&merged, goal);
         error = error != 0 ? error : plan_window(&merged, goal, &then);
     }
-    plan->confirmed_count = plan->op_count + then.op_count > 0;
+    plan->confirmed_count = plan->op_count + then.op_count > 0 ||
+                            (error == 0 && !is_repaired && has_new_place(plan, gs_window_find(window, goal->events)));
     gs_window_close(&merged);
     gs_rollback_plan_close(&then);
     return error;

@@ -1,5 +1,6 @@
 #include "node/history/rollback_window.h"
 
+#include "node/base/items.h"
 #include "node/history/locate.h"
 #include "node/model/commands/write.h"
 #include "node/model/event_types.h"
@@ -144,6 +145,7 @@ static int describe(const struct gs_window *window, const struct gs_event *event
 static int read_named(struct gs_arena *arena, const struct gs_event *event, struct gs_window_event *rollback) {
     static const char *const members[] = {"cancels", "confirms", "repairs"};
     uint32_t capacity = 0;
+    rollback->uncertain_count = gs_items_of(gs_rollback_read_ids(event, "uncertain")).left;
     for (int i = 0; i < 3; i++) {
         const struct gs_slice ids = gs_rollback_read_ids(event, members[i]);
         struct gs_reader reader;

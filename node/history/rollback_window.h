@@ -18,6 +18,7 @@ struct gs_window_event {
     uint64_t position;
     struct gs_rollback_event *named; /* a rollback's `cancels`, then its `confirms`, and then its `repairs` */
     uint32_t undone_count, cancel_count, named_count; /* where each of these ends */
+    uint32_t uncertain_count;                         /* of the places that a rollback has recorded */
     const gs_dot *seen;                               /* as in struct gs_twin_event */
     uint32_t seen_count;
     bool is_rollback;

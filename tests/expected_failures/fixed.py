@@ -330,6 +330,19 @@ def spent_double_refund_is_silent(stage):
     expect([stage.state(), repair["data"].get("uncertain")], [{"gold": 0}, [{"path": "", "reason": "not_repaired"}]])
 
 
+@slow_script
+def concurrent_type_change_is_silent(stage):
+    stage.write(NAME, op("add", "/gold", value="coin"))
+    removal = stage.write(op("unset", "/gold"))
+    with stage.partition():
+        stage.write(earn(1), region="us")
+        stage.cancel(removal)
+        stage.write(op("unset", "/gold"))
+    stage.await_events("gs.rollback", 2)
+    repair = [event for event in stage.history() if event["eventType"] == "gs.rollback"][1]
+    expect([stage.state()["gold"], repair["data"].get("uncertain")], [1, [{"path": "/gold", "reason": "type_changed"}]])
+
+
 @script
 def erased_rollback_is_silent(stage):
     stage.write(earn(100))
