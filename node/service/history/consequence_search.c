@@ -29,6 +29,7 @@ struct run {
     struct gs_consequences *found;
     struct gs_problem *problem;
     uint64_t granted_bytes, renewed_ms;
+    uint64_t indexed; /* the position of the history index when the search was requested */
     bool is_large, is_job;
     int error;
 };
@@ -84,12 +85,23 @@ static int search(struct run *run) {
     return error;
 }
 
+/* A transaction belongs to one thread, so each side of a handover begins its own. The index must not have shrunk. */
+static int take_reader(const struct run *run) {
+    struct gs_history_reader *reader = run->past->reader;
+    uint64_t indexed = 0;
+    int error = reader->methods->begin(reader);
+    error = error != 0 ? error : reader->methods->extent(reader, &(uint64_t){0}, &indexed);
+    return error == 0 && indexed < run->indexed ? GS_ESTORE : error;
+}
+
 /* A thread cannot raise its priority again without a privilege, so the search needs its own. */
 static void *search_lowered(void *context) {
     struct run *run = context;
     (void)prctl(PR_SET_NAME, "consequences");
     gs_priority_background();
-    run->error = search(run);
+    const int error = take_reader(run);
+    run->error = error != 0 ? error : search(run);
+    run->past->reader->methods->end(run->past->reader);
     return NULL;
 }
 
@@ -97,9 +109,18 @@ int gs_consequence_search(struct gs_history_pool *pool, const struct gs_past *pa
                           struct gs_consequences *found, struct gs_problem *problem) {
     struct run run = {.pool = pool, .past = past, .goal = goal, .found = found, .problem = problem};
     pthread_t thread;
-    if (pool == NULL || pthread_create(&thread, NULL, search_lowered, &run) != 0) {
+    if (pool == NULL) {
         return search(&run);
     }
-    pthread_join(thread, NULL);
-    return run.error;
+    int error = past->reader->methods->extent(past->reader, &(uint64_t){0}, &run.indexed);
+    if (error != 0) {
+        return error;
+    }
+    past->reader->methods->end(past->reader);
+    const bool has_thread = pthread_create(&thread, NULL, search_lowered, &run) == 0;
+    if (has_thread) {
+        pthread_join(thread, NULL);
+    }
+    error = take_reader(&run);
+    return error != 0 ? error : has_thread ? run.error : search(&run);
 }
