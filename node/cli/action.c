@@ -4,10 +4,10 @@
 #include "node/base/player_id.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/action_each.h"
+#include "node/cli/backend/schema_location.h"
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
-#include "node/cli/schema_location.h"
 #include "node/cli/shards.h"
 #include "node/runtime/gateway/controls.h"
 

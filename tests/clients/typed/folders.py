@@ -90,7 +90,7 @@ def chunks(names, size):
 
 
 def support_words(file, pattern):
-    code = re.sub(r"//.*|/\*.*", "", (ROOT / "node" / "cli" / "generate" / file).read_text())
+    code = re.sub(r"//.*|/\*.*", "", (ROOT / "node" / "cli" / "backend" / "generate" / file).read_text())
     return sorted(set(re.findall(pattern, code)))
 
 

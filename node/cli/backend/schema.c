@@ -1,0 +1,152 @@
+/* `globalstate schema`: parses the options of the subcommands, and exports schemas, actions and tables as files. */
+#include "node/base/system/terminal.h"
+#include "node/cli/backend/generate/generate.h"
+#include "node/cli/backend/schema_apply.h"
+#include "node/cli/backend/schema_export.h"
+#include "node/cli/backend/schema_revision.h"
+#include "node/cli/backend/schema_shards.h"
+#include "node/cli/command_line.h"
+#include "node/cli/options.h"
+#include "node/cli/regions.h"
+
+#include <string.h>
+
+/* Reads the schemas, which must be the same in all selected shards. Returns the exit status. */
+static int read_common(struct gs_schema_session *session) {
+    int status = gs_shards_select_all(&session->shards);
+    if (status == 0) {
+        gs_schema_read_lists(session);
+        (void)(session->lacks_actions
+                   ? gs_cli_fail("schema", "warning: actions are omitted, because they require scope admin")
+                   : 0);
+        status = gs_shards_finish(&session->shards, "no file was written");
+    }
+    if (status == 0 && gs_schema_shards_report(&session->shards, session->lists) > 0) {
+        status = gs_cli_fail("schema", "no file was written, because the shards have different schemas; export one "
+                                       "shard with --shard, and apply that directory to all shards");
+    }
+    return status;
+}
+
+static int export_all(struct gs_schema_session *session, bool splits_checks) {
+    struct gs_problem problem = {0};
+    uint32_t written = 0;
+    int status = read_common(session);
+    struct gs_schema_folder *list = &session->lists[session->shards.first];
+    gs_http_client_name_shard(session->client.http, (struct gs_shard){session->shards.first, session->shards.count});
+    if (status == 0 && !gs_revision_read_images(&session->client, list)) {
+        status = gs_cli_fail("schema", "%s", session->client.error);
+    }
+    if (status == 0 && gs_schema_export(session->client.directory, list, splits_checks, &written, &problem) != 0) {
+        status = gs_cli_fail("schema", "%s", problem.detail);
+    }
+    if (status == 0) {
+        gs_print("%s: %u written, %u unchanged\n", session->client.directory, written,
+                 list->count + list->table_count - written);
+    }
+    return status;
+}
+
+static const char *first_given(const struct gs_option *options, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++) {
+        if (options[i].count > 0) {
+            return options[i].name;
+        }
+    }
+    return NULL;
+}
+
+int gs_cli_schema(int argc, char **argv) {
+    enum { NODE_OPTIONS = 11, GENERATE_OPTIONS = 4 }; /* the two parts of `options` */
+    struct gs_schema_session session = {.client = {.url = "http://127.0.0.1:8087"}, .shards = {.command = "schema"}};
+    struct gs_generate_options generate = {0};
+    const char *token_file = NULL;
+    const char *words[2] = {"", ""};
+    uint32_t count = 0;
+    struct gs_option options[] = {
+        {"dry-run", NULL, 1, 0, "apply, rollback: print the differences and contradictions, and store nothing"},
+        {"force", NULL, 1, 0, "apply, rollback: accept a schema that would fail with rename_conflict"},
+        {"strict", NULL, 1, 0, "apply, rollback: fail and store nothing if there is a warning"},
+        {"prune", NULL, 1, 0, "apply: also remove the schemas, actions and tables that have no file"},
+        {"pending-homes", NULL, 1, 0, "apply, rollback: accept that new homes wait for a suspended region"},
+        {"changed-types", NULL, 1, 0, "apply, rollback: accept that a column of a table changes its type"},
+        {"contradictions", NULL, 1, 0, "apply, rollback: with --strict, accept stored data that contradicts a schema"},
+        {"split-checks", NULL, 1, 0, "export: write a check only to TYPE.lua, and not to TYPE.json as well"},
+        {"url", &session.client.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
+        {"token-file", &token_file, 1, 0, "file containing a JWT; apply requires scope admin"},
+        {"shard", &session.shards.option, 1, 0, GS_SHARD_HELP_ALL},
+        {"language", &generate.language, 1, 0, "generate: csharp, typescript or lua"},
+        {"out", &generate.out, 1, 0, "generate: the folder for the generated file"},
+        {"namespace", &generate.name_space, 1, 0, "generate: the C# namespace (default GlobalState.Generated)"},
+        {"check", NULL, 1, 0, "generate: write nothing, and fail if the file is out of date"},
+        {NULL, NULL, 0, 0, NULL},
+    };
+    int parsed =
+        gs_options_parse("schema", "apply|export|generate DIR | history | rollback [ID] [--dry-run] [--url URL] …",
+                         argc, argv, options, words, 2, &count);
+    if (parsed != 0) {
+        return parsed > 0 ? 0 : 2;
+    }
+    generate.only_checks = gs_option_is_given(options, "check");
+    if (count == 2 && strcmp(words[0], "generate") == 0) {
+        const char *misplaced = first_given(options, NODE_OPTIONS);
+        return misplaced != NULL ? gs_cli_usage("schema", "--%s is not an option of generate", misplaced)
+                                 : gs_schema_generate(words[1], &generate);
+    }
+    const bool applies = strcmp(words[0], "apply") == 0;
+    const bool exports = strcmp(words[0], "export") == 0;
+    const bool rolls_back = strcmp(words[0], "rollback") == 0;
+    if (!rolls_back && (count == 2 ? !applies && !exports : strcmp(words[0], "history") != 0)) {
+        return gs_cli_usage("schema", "specify apply, export or generate, and a directory: globalstate schema apply "
+                                      "schemas/; or specify history or rollback");
+    }
+    const char *misplaced = first_given(options + NODE_OPTIONS, GENERATE_OPTIONS);
+    if (misplaced != NULL) {
+        return gs_cli_usage("schema", "--%s is an option of generate", misplaced);
+    }
+    session.client.directory = rolls_back ? NULL : words[1];
+    session.is_dry_run = options[0].count > 0;
+    session.client.is_forced = options[1].count > 0;
+    session.is_strict = options[2].count > 0;
+    session.prunes = options[3].count > 0;
+    if (!applies && !rolls_back && (session.is_dry_run || session.client.is_forced || session.is_strict)) {
+        return gs_cli_usage("schema", "--strict, --dry-run and --force are options of apply and rollback");
+    }
+    session.accepts_pending_homes = gs_option_is_given(options, "pending-homes");
+    if (!applies && !rolls_back && session.accepts_pending_homes) {
+        return gs_cli_usage("schema", "--pending-homes is an option of apply and rollback");
+    }
+    session.accepts_changed_types = gs_option_is_given(options, "changed-types");
+    if (!applies && !rolls_back && session.accepts_changed_types) {
+        return gs_cli_usage("schema", "--changed-types is an option of apply and rollback");
+    }
+    session.accepts_contradictions = gs_option_is_given(options, "contradictions");
+    if (!applies && !rolls_back && session.accepts_contradictions) {
+        return gs_cli_usage("schema", "--contradictions is an option of apply and rollback");
+    }
+    if (!applies && session.prunes) {
+        return gs_cli_usage("schema", "--prune is an option of apply");
+    }
+    const bool splits_checks = gs_option_is_given(options, "split-checks");
+    if (!exports && splits_checks) {
+        return gs_cli_usage("schema", "--split-checks is an option of export");
+    }
+    struct gs_buffer token = {0};
+    if (gs_region_token("schema", token_file, &token) != 0) {
+        return 1;
+    }
+    session.shards.url = session.client.url;
+    session.shards.token = (const char *)token.bytes;
+    session.client.http = gs_http_client_new(session.client.url, (const char *)token.bytes);
+    int status = session.client.http == NULL ? gs_cli_fail("schema", "out of memory")
+                 : applies                   ? gs_schema_apply(&session)
+                 : rolls_back                ? gs_schema_rollback(&session, words[1])
+                 : exports                   ? export_all(&session, splits_checks)
+                                             : gs_schema_history(&session);
+    gs_schema_client_close(&session.client);
+    for (uint32_t i = 0; i < GS_SHARDS_MAX; i++) {
+        gs_schema_folder_close(&session.lists[i]);
+    }
+    gs_buffer_close(&token);
+    return status;
+}

@@ -1,0 +1,13 @@
+/* Answers the linter's questions about fields, rows and columns from the files of a schema directory. */
+#ifndef GS_NODE_CLI_BACKEND_SCHEMA_CATALOG_H
+#define GS_NODE_CLI_BACKEND_SCHEMA_CATALOG_H
+
+#include "node/cli/backend/schema_folder.h"
+#include "node/script/lint_catalog.h"
+
+/* The catalog borrows `folder`, and lives in `arena`. A type or table without a valid file lacks nothing, and neither
+ * does a schema that is not closed. Returns 0 or GS_ENOMEM. */
+int gs_schema_catalog_make(const struct gs_schema_folder *folder, struct gs_arena *arena,
+                           struct gs_lint_catalog *ret_catalog);
+
+#endif

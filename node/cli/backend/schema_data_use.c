@@ -1,0 +1,202 @@
+#include "node/cli/backend/schema_data_use.h"
+
+#include "node/base/items.h"
+#include "node/script/tokens.h"
+
+#include <string.h>
+
+enum { SEARCHES_MAX = 1000 }; /* in one source, because each reads all of it */
+
+struct code {
+    const struct gs_token *tokens;
+    size_t count;
+    struct gs_slice context, arguments; /* the parameters of `run`, if the source defines it */
+    uint32_t searches;
+    bool defines_data; /* one of the action's sources defines a function of that name */
+};
+
+/* An index before the first token wraps around, and yields an empty token as well. */
+static struct gs_token at(const struct code *code, size_t index) {
+    return index < code->count ? code->tokens[index] : (struct gs_token){0};
+}
+
+static bool is(const struct code *code, size_t index, const char *text) {
+    return gs_slice_is(at(code, index).text, text);
+}
+
+static bool is_named(const struct code *code, size_t index, struct gs_slice name) {
+    return at(code, index).kind == GS_TOKEN_WORD && gs_slice_compare(at(code, index).text, name) == 0;
+}
+
+static bool is_context(const struct code *code, size_t index) {
+    return is(code, index, "ctx") || is_named(code, index, code->context);
+}
+
+static bool begins_arguments(const struct code *code, size_t index) {
+    return is(code, index, "(") || at(code, index).kind == GS_TOKEN_STRING;
+}
+
+/* True if the source assigns something that begins with `value` to the name at `index`. If `value` is NULL, true if it
+ * calls that name. */
+static bool has_use(struct code *code, size_t index, const char *value) {
+    bool found = false;
+    code->searches++;
+    for (size_t i = 0; i < code->count && !found && code->searches <= SEARCHES_MAX; i++) {
+        found = is_named(code, i, at(code, index).text) &&
+                (value == NULL ? begins_arguments(code, i + 1) : is(code, i + 1, "=") && is(code, i + 2, value));
+    }
+    return found;
+}
+
+/* True if the value that begins at `index` is assigned, perhaps among others, to a name that the source calls. */
+static bool is_called_later(struct code *code, size_t index) {
+    while (is(code, index - 1, ",") && is(code, index - 3, ".")) {
+        index -= 4; /* the tokens of an earlier value, such as `ctx.read,` */
+    }
+    bool is_called = false;
+    for (size_t name = index - 2; is(code, index - 1, "=") && !is_called; name -= 2) {
+        is_called = has_use(code, name, NULL);
+        if (!is(code, name - 1, ",") || code->searches > SEARCHES_MAX) {
+            break;
+        }
+    }
+    return is_called;
+}
+
+/* Classifies an access to the member `data` of the value that ends at `owner`. `next` is the token after it. */
+static enum gs_data_use classify(struct code *code, size_t owner, size_t next) {
+    const bool is_indexed = is(code, next, ".") || is(code, next, "[") || is(code, next, ":");
+    if (is_indexed || is(code, next, "=") || is(code, owner - 1, "function")) {
+        return GS_DATA_UNUSED;
+    }
+    if (is_context(code, owner)) {
+        return GS_DATA_USED;
+    }
+    if (begins_arguments(code, next)) {
+        const bool is_own_table = (is(code, owner, ")") && is(code, owner - 3, "require")) ||
+                                  has_use(code, owner, "require") || has_use(code, owner, "{");
+        return code->defines_data && is_own_table ? GS_DATA_UNUSED : GS_DATA_USED;
+    }
+    if (is(code, owner, "args") || is(code, owner, "event") || is_named(code, owner, code->arguments) ||
+        (is(code, owner - 2, "value") && is(code, owner - 1, "="))) {
+        return GS_DATA_UNUSED;
+    }
+    return is_called_later(code, owner) ? GS_DATA_USED : GS_DATA_MAYBE_USED;
+}
+
+static enum gs_data_use classify_token(struct code *code, size_t i) {
+    if (is(code, i, ".") && is(code, i + 1, "data")) {
+        return classify(code, i - 1, i + 2);
+    }
+    if (is(code, i, "[") && gs_slice_is(gs_token_plain_text(at(code, i + 1)), "data") && is(code, i + 2, "]")) {
+        return classify(code, i - 1, i + 3);
+    }
+    return is(code, i, "[") && is_context(code, i - 1) ? GS_DATA_MAYBE_USED : GS_DATA_UNUSED;
+}
+
+/* The first argument of `require`, or of another function of the context, is no table's name. */
+static bool names_table(const struct code *code, size_t i, const char *table) {
+    const bool is_other_name =
+        is(code, i - 1, "(") && (is(code, i - 2, "require") || (is(code, i - 3, ".") && is_context(code, i - 4)));
+    const struct gs_slice text = gs_token_plain_text(at(code, i));
+    const bool is_prefix =
+        is(code, i + 1, "..") && text.length > 0 && strncmp(table, (const char *)text.bytes, text.length) == 0;
+    return !is_other_name && (is_prefix || gs_slice_is(text, table));
+}
+
+static void find_parameters(struct code *code) {
+    for (size_t i = 0; i < code->count; i++) {
+        if (is(code, i, "(") && ((is(code, i - 2, "function") && is(code, i - 1, "run")) ||
+                                 (is(code, i - 3, "run") && is(code, i - 2, "=") && is(code, i - 1, "function")))) {
+            code->context = at(code, i + 1).text;
+            code->arguments = is(code, i + 2, ",") ? at(code, i + 3).text : (struct gs_slice){0};
+        }
+    }
+}
+
+/* Raises `*use` to that of `source`, and sets `*is_mentioned` if the source names `table`. */
+static void scan(struct gs_slice source, const char *table, bool defines_data, enum gs_data_use *use,
+                 bool *is_mentioned) {
+    struct gs_buffer tokens = {0};
+    for (struct gs_token token = {0}; (token = gs_token_next(source, token)).kind != GS_TOKEN_END;) {
+        gs_buffer_append(&tokens, &token, sizeof token);
+    }
+    struct code code = {.tokens = (const void *)tokens.bytes,
+                        .count = tokens.length / sizeof *code.tokens,
+                        .defines_data = defines_data};
+    find_parameters(&code);
+    *use = tokens.failed != 0 ? GS_DATA_USED : *use;
+    for (size_t i = 0; i < code.count && *use != GS_DATA_USED; i++) {
+        const enum gs_data_use found = classify_token(&code, i);
+        *use = found > *use ? found : *use;
+        *is_mentioned = *is_mentioned || names_table(&code, i, table);
+    }
+    gs_buffer_close(&tokens);
+}
+
+/* Looks for `function M.data(` and `data = function`. */
+static bool has_data_function(struct gs_slice source) {
+    struct gs_token last[4] = {0};
+    const struct code code = {.tokens = last, .count = 4};
+    bool found = false;
+    do {
+        memmove(last, last + 1, 3 * sizeof *last);
+        last[3] = gs_token_next(source, last[2]);
+        found = (is(&code, 0, "function") && is(&code, 2, ".") && is(&code, 3, "data")) ||
+                (is(&code, 1, "data") && is(&code, 2, "=") && is(&code, 3, "function"));
+    } while (!found && last[3].kind != GS_TOKEN_END);
+    return found;
+}
+
+struct gs_data_library {
+    struct gs_data_library *next;
+    struct gs_slice source;
+    bool defines_data;
+    struct finding {
+        bool is_known, is_mentioned;
+        enum gs_data_use use;
+    } findings[2]; /* by whether any code of the action defines a function `data` */
+};
+
+/* Returns NULL when out of memory. */
+static struct gs_data_library *get_library(struct gs_data_search *search, struct gs_slice source) {
+    struct gs_data_library *library = search->libraries;
+    while (library != NULL && gs_slice_compare(library->source, source) != 0) {
+        library = library->next;
+    }
+    if (library == NULL && (library = gs_arena_alloc(&search->arena, sizeof *library)) != NULL) {
+        *library = (struct gs_data_library){
+            .next = search->libraries, .source = source, .defines_data = has_data_function(source)};
+        search->libraries = library;
+    }
+    return library;
+}
+
+enum gs_data_use gs_data_use_find(struct gs_data_search *search, struct gs_slice action) {
+    enum gs_data_use use = GS_DATA_UNUSED;
+    bool is_mentioned = search->table == NULL;
+    bool defines_data = has_data_function(gs_map_text(action, "source"));
+    for (struct gs_items lib = gs_items_of(gs_map_get(action, "lib")); !defines_data && gs_items_next(&lib);) {
+        const struct gs_data_library *library = get_library(search, gs_item_text(lib.value));
+        if (library == NULL) {
+            return GS_DATA_USED;
+        }
+        defines_data = library->defines_data;
+    }
+    scan(gs_map_text(action, "source"), search->table, defines_data, &use, &is_mentioned);
+    for (struct gs_items lib = gs_items_of(gs_map_get(action, "lib")); use != GS_DATA_USED && gs_items_next(&lib);) {
+        struct gs_data_library *library = get_library(search, gs_item_text(lib.value));
+        if (library == NULL) {
+            return GS_DATA_USED;
+        }
+        struct finding *finding = &library->findings[defines_data];
+        if (!finding->is_known) {
+            finding->is_known = true;
+            finding->is_mentioned = search->table == NULL;
+            scan(library->source, search->table, defines_data, &finding->use, &finding->is_mentioned);
+        }
+        use = finding->use > use ? finding->use : use;
+        is_mentioned = is_mentioned || finding->is_mentioned;
+    }
+    return use == GS_DATA_MAYBE_USED && !is_mentioned ? GS_DATA_UNUSED : use;
+}

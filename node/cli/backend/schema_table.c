@@ -1,0 +1,671 @@
+#include "node/cli/backend/schema_table.h"
+
+#include "node/base/items.h"
+#include "node/base/system/terminal.h"
+#include "node/base/table.h"
+#include "node/cli/backend/schema_table_doubts.h"
+#include "node/cli/import_export/import_fields.h"
+#include "node/model/data_table.h"
+#include "node/model/revision.h"
+#include "node/sheet/ids.h"
+
+#include <globalstate/json_document.h>
+#include <globalstate/whole.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { SHOWN_ROWS_MAX = 10, SHOWN_BYTES_MAX = 200 /* of a row's differences */ };
+
+struct column {
+    uint32_t number;     /* in the sheet */
+    struct gs_path path; /* in a row */
+    struct gs_table_doubts *doubts;
+};
+
+struct id {
+    struct gs_table_entry entry;
+    uint64_t line;
+};
+
+struct table_reader {
+    int file;
+    const struct gs_schema_folder *folder;
+    const struct gs_schema_table *in_force; /* or NULL */
+    bool drops_suffix;
+    struct gs_sheet sheet;
+    struct gs_import_fields fields;
+    struct gs_sheet_ids ids;
+    struct gs_arena arena;
+    struct gs_table seen;                        /* the ids so far */
+    struct column columns[GS_SHEET_COLUMNS_MAX]; /* without the id, sorted by path */
+    uint32_t column_count, row_count;
+    size_t bytes, bytes_max; /* the image has at least `bytes` for the rows so far */
+    bool has_ids, has_text_ids, needs_integer_ids;
+    struct gs_buffer json, row, rows, lines, header;
+    uint64_t line; /* of the problem, or 0 */
+    struct gs_problem problem;
+};
+
+static ptrdiff_t read_bytes(void *context, uint64_t at, void *out, size_t size) {
+    const ssize_t got = pread(*(const int *)context, out, size, (off_t)at);
+    return got >= 0 ? got : GS_EIO;
+}
+
+static bool strip_suffix(struct gs_slice *name, const char *suffix) {
+    const size_t length = strlen(suffix);
+    const bool has = name->length > length && memcmp(name->bytes + name->length - length, suffix, length) == 0;
+    name->length -= has ? length : 0;
+    return has;
+}
+
+static bool has_string(struct gs_slice code, struct gs_slice text) {
+    for (size_t at = 0; at + text.length + 2 <= code.length; at++) {
+        if (gs_sheet_is_among(code.bytes[at], "\"'") && code.bytes[at + 1 + text.length] == code.bytes[at] &&
+            memcmp(code.bytes + at + 1, text.bytes, text.length) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns 1 if the row has a value at the path. */
+static int has_cell(void *context, uint32_t index, struct gs_slice row) {
+    const struct gs_path *path = context;
+    (void)index;
+    for (uint32_t i = 0; i < path->depth; i++) {
+        row = gs_items_find(row, path->names[i]);
+    }
+    return row.length > 0;
+}
+
+static bool is_in_force(const struct table_reader *reader, const char *name) {
+    struct gs_arena arena = {0};
+    struct gs_buffer pointer = {0};
+    struct gs_path path;
+    gs_import_pointer(name, false, &pointer);
+    const bool is = reader->in_force != NULL && pointer.failed == 0 &&
+                    gs_path_parse(gs_contents_of(&pointer), &arena, &path) == 0 &&
+                    gs_schema_table_visit(reader->in_force->image, has_cell, &path) == 1;
+    gs_buffer_close(&pointer);
+    gs_arena_close(&arena);
+    return is;
+}
+
+/* In release 0.5, the suffixes that it lacks are part of the name. They remain so if the table in force has that
+ * `name`, if an action has it as a string, or if they tell two columns apart. `stem` is the name without the suffix. */
+static bool needs_suffix(const struct table_reader *reader, uint32_t number, struct gs_slice name,
+                         struct gs_slice stem) {
+    bool needs = is_in_force(reader, reader->sheet.names[number]);
+    for (uint32_t i = 0; !needs && i < reader->sheet.count; i++) {
+        const char *other = reader->sheet.names[i];
+        needs = i != number && strncmp(other, (const char *)stem.bytes, stem.length) == 0 &&
+                (other[stem.length] == '\0' || other[stem.length] == ':' || other[stem.length] == '.');
+    }
+    for (uint32_t i = 0; !needs && i < reader->folder->count; i++) {
+        const struct gs_schema_file *file = &reader->folder->files[i];
+        needs = file->kind == GS_FILE_ACTION && has_string(file->definition, name);
+    }
+    return needs;
+}
+
+/* A folder has no options, so the header declares the types. Returns the column's name without its suffix. */
+static struct gs_slice declare(struct table_reader *reader, uint32_t number) {
+    static const struct {
+        const char *text;
+        enum gs_sheet_kind kind;
+        bool is_new; /* since release 0.5 */
+    } suffixes[] = {{":text", GS_SHEET_TEXT, false},         {":number", GS_SHEET_NUMBER, false},
+                    {GS_IMPORT_JSON, GS_SHEET_VALUE, false}, {":boolean", GS_SHEET_SWITCH, true},
+                    {":integer", GS_SHEET_INTEGER, true},    {":date", GS_SHEET_DATE, true}};
+    struct gs_sheet_column *column = &reader->fields.fields[number].column;
+    const struct gs_slice name = gs_characters_of(reader->sheet.names[number]);
+    for (size_t i = 0; !reader->sheet.is_json && i < sizeof suffixes / sizeof *suffixes; i++) {
+        struct gs_slice stem = name;
+        if (strip_suffix(&stem, suffixes[i].text) &&
+            !(suffixes[i].is_new && needs_suffix(reader, number, name, stem))) {
+            reader->drops_suffix |= suffixes[i].is_new;
+            column->kind = suffixes[i].kind;
+            column->is_literal = column->kind == GS_SHEET_TEXT;
+            column->has_numbers = column->kind == GS_SHEET_NUMBER || column->kind == GS_SHEET_INTEGER;
+            return stem;
+        }
+    }
+    return name;
+}
+
+static int add_column(struct table_reader *reader, uint32_t number) {
+    const struct gs_slice name = declare(reader, number);
+    struct gs_buffer text = {0};
+    struct gs_buffer pointer = {0};
+    gs_buffer_append(&text, name.bytes, name.length);
+    gs_buffer_byte(&text, '\0');
+    gs_import_pointer(text.failed == 0 ? (const char *)text.bytes : "", reader->sheet.is_json, &pointer);
+    struct column *added = &reader->columns[reader->column_count++];
+    const void *copy = gs_arena_copy(&reader->arena, pointer.bytes, pointer.length);
+    added->number = number;
+    added->doubts = gs_arena_copy(&reader->arena, &(struct gs_table_doubts){0}, sizeof *added->doubts);
+    int error = copy == NULL || added->doubts == NULL || (text.failed | pointer.failed) != 0 ? GS_ENOMEM : 0;
+    if (error == 0 && gs_path_parse(gs_slice_make(copy, pointer.length), &reader->arena, &added->path) != 0) {
+        error = gs_problem_set(&reader->problem, GS_EINVAL, "", "the name of column %u is invalid", number + 1);
+    }
+    if (error == 0 && reader->sheet.lacks_ids && gs_slice_is(name, "id")) {
+        error = gs_problem_set(&reader->problem, GS_EINVAL, "",
+                               "name column %u id, id:text or id:integer, and only that one", number + 1);
+    }
+    gs_buffer_close(&text);
+    gs_buffer_close(&pointer);
+    return error;
+}
+
+static int follow_columns(struct table_reader *reader) {
+    static const struct gs_import_column_options wishes = {.said.order = -1};
+    const uint32_t known = reader->fields.count;
+    int error = gs_import_fields_follow(&reader->fields, &reader->sheet, NULL, &wishes, &reader->problem);
+    for (uint32_t i = known; error == 0 && i < reader->fields.count; i++) {
+        error = i == reader->sheet.id || reader->fields.fields[i].left_out != NULL ? 0 : add_column(reader, i);
+    }
+    return error;
+}
+
+static bool is_integer(const struct gs_sheet_cell *cell) {
+    char digits[24] = "";
+    (void)snprintf(digits, sizeof digits, "%.*s", (int)cell->text.length, (const char *)cell->text.bytes);
+    (void)snprintf(digits, sizeof digits, "%lld", strtoll(digits, NULL, 10));
+    return cell->kind != GS_SHEET_STRING && gs_slice_is(cell->text, digits);
+}
+
+/* The point of 1.125 marks decimals if the column is declared as numbers, or if another column has a number such as
+ * 2.5. A file with semicolons needs both, because its program probably writes a decimal comma. */
+static void settle_points(struct table_reader *reader) {
+    struct gs_sheet_locale locale = {0};
+    for (uint32_t i = 0; i < reader->fields.count; i++) {
+        gs_sheet_column_infer_locale(&reader->fields.fields[i].column, &locale);
+    }
+    for (uint32_t i = 0; !locale.has_mark[1] && !locale.shows_mark[1] && i < reader->fields.count; i++) {
+        struct gs_sheet_column *column = &reader->fields.fields[i].column;
+        const int signs = (column->kind == GS_SHEET_NUMBER) + locale.has_mark[0];
+        if (signs > (reader->sheet.separator == ';') && column->kind != GS_SHEET_INTEGER &&
+            column->marks[0].line + column->marks[1].line == 0 && strchr(column->any_mark.text, '.') != NULL) {
+            column->marks[0] = column->any_mark;
+        }
+    }
+}
+
+static int see_id(struct table_reader *reader, const struct gs_sheet_cell *id) {
+    reader->has_ids = reader->has_ids || id->text.length > 0;
+    reader->has_text_ids = reader->has_text_ids || id->text.length == 0 || !is_integer(id);
+    return gs_sheet_ids_see(&reader->ids, id);
+}
+
+/* The first pass finds the types of the columns. The second one reports the rows that are invalid. */
+static int survey(struct table_reader *reader) {
+    struct gs_sheet_row row;
+    int error = follow_columns(reader);
+    int got = 0;
+    while (error == 0 && (got = gs_sheet_next(&reader->sheet, &row)) == 1) {
+        if (row.problem.code == 0 && (error = follow_columns(reader)) == 0) {
+            gs_import_fields_see(&reader->fields, &row);
+            error = reader->sheet.lacks_ids ? 0 : see_id(reader, &row.cells[reader->sheet.id]);
+        }
+    }
+    reader->ids.hash_count = 0; /* check_id finds duplicates, with both lines */
+    const struct gs_import_column_options wishes = {.said.order = -1};
+    error = error != 0 ? error : got;
+    settle_points(reader);
+    return error != 0 ? error : gs_import_fields_decide(&reader->fields, &reader->sheet, &wishes, &reader->problem);
+}
+
+static int check_id(struct table_reader *reader, const struct gs_sheet_cell *cell) {
+    const struct gs_slice text = gs_sheet_id(cell);
+    const int error = gs_sheet_ids_check(&reader->ids, cell, &reader->problem);
+    const struct id *other = error == 0 ? (const struct id *)gs_table_find(&reader->seen, text) : NULL;
+    if (error != 0 || other != NULL) {
+        return error != 0
+                   ? error
+                   : gs_problem_set(&reader->problem, GS_EINVAL, "", "the id \"%.*s\" is a duplicate of line %llu",
+                                    (int)text.length, (const char *)text.bytes, (unsigned long long)other->line);
+    }
+    if (reader->needs_integer_ids && !is_integer(cell)) {
+        return gs_problem_set(&reader->problem, GS_EINVAL, "", "the id \"%.*s\" is not an integer", (int)text.length,
+                              (const char *)text.bytes);
+    }
+    const struct id fresh = {.entry.key = {gs_arena_copy(&reader->arena, text.bytes, text.length), text.length},
+                             .line = reader->line};
+    struct id *id = gs_arena_copy(&reader->arena, &fresh, sizeof fresh);
+    return id == NULL || fresh.entry.key.bytes == NULL ? GS_ENOMEM : gs_table_insert(&reader->seen, &id->entry);
+}
+
+/* Returns the number of leading names that the paths share. */
+static uint32_t count_common(const struct gs_path *a, const struct gs_path *b) {
+    uint32_t common = 0;
+    while (common < a->depth && common < b->depth && gs_slice_compare(a->names[common], b->names[common]) == 0) {
+        common++;
+    }
+    return common;
+}
+
+static int compare_columns(const void *left, const void *right) {
+    const struct gs_path *a = &((const struct column *)left)->path;
+    const struct gs_path *b = &((const struct column *)right)->path;
+    const uint32_t common = count_common(a, b);
+    return common < a->depth && common < b->depth ? gs_slice_compare(a->names[common], b->names[common])
+                                                  : (a->depth > b->depth) - (a->depth < b->depth);
+}
+
+/* Closes and opens objects, so that the member at `path` can follow. `open` is the path of the innermost object. */
+static void enter(struct gs_path *open, const struct gs_path *path, struct gs_buffer *out) {
+    const struct gs_path parent = {.depth = path->depth > 0 ? path->depth - 1 : 0, .names = path->names};
+    for (const uint32_t common = count_common(open, &parent); open->depth > common; open->depth--) {
+        gs_buffer_byte(out, '}');
+    }
+    for (uint32_t i = open->depth; i < path->depth; i++) {
+        gs_buffer_text(out, i == open->depth ? "," : "{");
+        gs_json_write_string(path->names[i].bytes, path->names[i].length, out);
+        gs_buffer_byte(out, ':');
+    }
+    *open = parent;
+}
+
+static int write_json(struct table_reader *reader, const struct gs_sheet_row *row) {
+    struct gs_buffer *out = &reader->json;
+    struct gs_path open = {0};
+    out->length = 0;
+    if (reader->sheet.lacks_ids) {
+        gs_buffer_printf(out, "{\"id\":%u", (unsigned)reader->row_count + 1);
+    } else {
+        const struct gs_slice id = gs_sheet_id(&row->cells[reader->sheet.id]);
+        gs_buffer_printf(out, reader->has_text_ids ? "{\"id\":\"%.*s\"" : "{\"id\":%.*s", (int)id.length,
+                         (const char *)id.bytes);
+    }
+    for (const struct column *each = reader->columns; each < reader->columns + reader->column_count; each++) {
+        const struct gs_sheet_column *column = &reader->fields.fields[each->number].column;
+        struct gs_problem cause = {0};
+        if (each->number >= row->count || !gs_sheet_column_has_value(column, &row->cells[each->number])) {
+            continue;
+        }
+        enter(&open, &each->path, out);
+        const size_t start = out->length;
+        if (gs_sheet_column_write(column, &row->cells[each->number], out, &cause) != 0) {
+            return gs_problem_set(&reader->problem, GS_EINVAL, "", "column \"%s\": %s",
+                                  reader->sheet.names[each->number], cause.detail);
+        }
+        const bool forbids_text =
+            !column->is_guessed && (column->kind == GS_SHEET_SWITCH || column->kind == GS_SHEET_INTEGER);
+        if (out->failed == 0 && forbids_text && out->bytes[start] == '"') {
+            return gs_problem_set(&reader->problem, GS_EINVAL, "",
+                                  "column \"%s\": an apostrophe marks the cell as text; remove it",
+                                  reader->sheet.names[each->number]);
+        }
+        gs_table_doubts_see(each->doubts, column, &row->cells[each->number], reader->sheet.separator, row->line);
+        if (out->failed == 0) {
+            gs_import_warnings_see_value(&reader->fields.fields[each->number].warnings, column,
+                                         &row->cells[each->number],
+                                         gs_slice_make(out->bytes + start, out->length - start), row->line);
+        }
+    }
+    enter(&open, &(struct gs_path){0}, out);
+    gs_buffer_byte(out, '}');
+    return out->failed;
+}
+
+static int check_size(struct table_reader *reader, size_t bytes) {
+    if (bytes <= reader->bytes_max) {
+        return 0;
+    }
+    reader->line = 0;
+    return gs_problem_set(&reader->problem, GS_ETOOBIG, "", "the tables and their indexes may have %d MiB together",
+                          GS_REVISION_TABLE_BYTES_MAX >> 20);
+}
+
+static int add_row(struct table_reader *reader, const struct gs_sheet_row *row) {
+    struct gs_arena arena = {0};
+    struct gs_slice whole = {0};
+    reader->line = row->line;
+    reader->problem = row->problem;
+    reader->row.length = 0;
+    gs_buffer_append(&reader->lines, &row->line, sizeof row->line);
+    int error = row->problem.code;
+    error = error != 0 || reader->sheet.lacks_ids ? error : check_id(reader, &row->cells[reader->sheet.id]);
+    error = error != 0 ? error : write_json(reader, row);
+    if (error == 0) {
+        error = gs_json_parse((const char *)reader->json.bytes, reader->json.length, GS_VALUE_DEPTH_MAX - 2,
+                              &reader->row, &reader->problem);
+    }
+    error = error != 0 ? error : gs_whole_normalize(gs_contents_of(&reader->row), &arena, &whole);
+    gs_buffer_append(&reader->rows, whole.bytes, whole.length);
+    reader->bytes += error == 0 ? gs_data_table_row_bytes(whole) : 0;
+    error = error != 0 ? error : check_size(reader, reader->bytes);
+    gs_arena_close(&arena);
+    reader->row_count++;
+    return error != 0 ? error : reader->rows.failed;
+}
+
+static void write_header(struct table_reader *reader) {
+    gs_write_array(&reader->header, reader->column_count + 1);
+    gs_write_str(&reader->header, "id", 2);
+    for (const struct column *each = reader->columns; each < reader->columns + reader->column_count; each++) {
+        reader->json.length = 0;
+        for (uint32_t i = 0; i < each->path.depth; i++) {
+            gs_buffer_text(&reader->json, i > 0 ? "." : "");
+            gs_buffer_append(&reader->json, each->path.names[i].bytes, each->path.names[i].length);
+        }
+        gs_write_str(&reader->header, reader->json.bytes, reader->json.length);
+    }
+}
+
+static int read_rows(struct table_reader *reader) {
+    struct gs_sheet_row row;
+    int got = 0;
+    int error = survey(reader);
+    if (error == 0) {
+        qsort(reader->columns, reader->column_count, sizeof *reader->columns, compare_columns);
+        error = gs_sheet_rewind(&reader->sheet);
+    }
+    for (uint32_t i = 1; error == 0 && i < reader->column_count; i++) {
+        const struct column *pair = &reader->columns[i - 1];
+        if (count_common(&pair[0].path, &pair[1].path) == pair[0].path.depth) {
+            error = gs_problem_set(&reader->problem, GS_EINVAL, "", "the columns \"%s\" and \"%s\" overlap; rename one",
+                                   reader->sheet.names[pair[0].number], reader->sheet.names[pair[1].number]);
+        }
+    }
+    while (error >= 0 && (got = gs_sheet_next(&reader->sheet, &row)) == 1) {
+        error = add_row(reader, &row);
+    }
+    if (error >= 0) {
+        write_header(reader);
+    }
+    return error < 0 ? error : got < 0 ? got : reader->header.failed;
+}
+
+struct gs_slice gs_schema_table_page(struct gs_slice image, uint32_t number) {
+    const size_t start = (size_t)number * GS_DATA_PAGE_BYTES;
+    const size_t left = start < image.length ? image.length - start : 0;
+    return left == 0 ? (struct gs_slice){0}
+                     : gs_slice_make(image.bytes + start, left < GS_DATA_PAGE_BYTES ? left : GS_DATA_PAGE_BYTES);
+}
+
+static uint32_t count_pages(struct gs_slice image) {
+    return (uint32_t)((image.length + GS_DATA_PAGE_BYTES - 1) / GS_DATA_PAGE_BYTES);
+}
+
+/* Moves the buffer's contents to the arena. */
+static int take(struct gs_buffer *buffer, struct gs_arena *arena, struct gs_slice *ret_bytes) {
+    const void *copy = buffer->failed == 0 ? gs_arena_copy(arena, buffer->bytes, buffer->length) : NULL;
+    *ret_bytes = gs_slice_make(copy, copy != NULL ? buffer->length : 0);
+    gs_buffer_close(buffer);
+    return copy != NULL ? 0 : GS_ENOMEM;
+}
+
+static int build(struct table_reader *reader, struct gs_arena *arena, struct gs_schema_table *table) {
+    struct gs_buffer out = {0};
+    gs_write_array(&out, reader->row_count);
+    gs_buffer_append(&out, reader->rows.bytes, reader->rows.length);
+    int error = take(&out, arena, &table->rows);
+    error = error != 0 ? error : take(&reader->header, arena, &table->columns);
+    error = error != 0 ? error : gs_data_table_write(table->rows, &out);
+    error = take(&out, arena, &table->image) != 0 ? GS_ENOMEM : error;
+    error = error != 0 ? error : check_size(reader, table->image.length);
+    gs_write_array(&out, count_pages(table->image));
+    for (uint32_t i = 0; i < count_pages(table->image); i++) {
+        char name[GS_PART_NAME_SIZE];
+        gs_part_name(gs_schema_table_page(table->image, i), name);
+        gs_write_str(&out, name, strlen(name));
+    }
+    reader->line = 0;
+    return take(&out, arena, &table->parts) != 0 ? GS_ENOMEM : error;
+}
+
+static int add_locations(const struct table_reader *reader, const char *path, struct gs_arena *arena,
+                         struct gs_schema_table *table) {
+    table->is_numbered = reader->sheet.lacks_ids;
+    table->path = gs_arena_copy(arena, path, strlen(path) + 1);
+    table->lines = gs_arena_copy(arena, reader->lines.bytes, reader->lines.length);
+    return table->path == NULL || (table->lines == NULL && reader->row_count > 0) ? GS_ENOMEM : reader->lines.failed;
+}
+
+/* The importer's remedies name its options, which `schema apply` does not have. */
+static const char *find_remedy(const char *options) {
+    static const char *const remedies[][2] = {
+        {"--id", ""},
+        {"--column", "; rename one"},
+        {"--trust-ids", "; correct the id, or name the column id:text"},
+        {"--dates", "; write dates as 2026-01-31, or end the column's name with :text"},
+        {"--decimal",
+         "; end the column's name with :json if points mark decimals, or remove the separators of thousands"},
+        {"--numbers", "; end the column's name with :number or :text"},
+    };
+    for (size_t i = 0; i < sizeof remedies / sizeof remedies[0]; i++) {
+        if (strstr(options, remedies[i][0]) != NULL) {
+            return remedies[i][1];
+        }
+    }
+    return "; correct the cell, or end the column's name with :text";
+}
+
+static void describe(struct table_reader *reader, const char *path, int error, struct gs_problem *problem) {
+    char *detail = reader->problem.detail;
+    char line[24] = "";
+    if (reader->problem.code == 0) {
+        (void)gs_problem_set(&reader->problem, error, "", "%s", gs_error_message(error));
+    }
+    char *option = strstr(detail, " --") != NULL ? strstr(detail, " --") : strstr(detail, "(--");
+    while (option != NULL && option > detail && *option != ';' && *option != '(') {
+        option--;
+    }
+    const char *remedy = option != NULL && option > detail ? find_remedy(option) : "";
+    if (option != NULL && option > detail) {
+        option[*option == '(' ? -1 : 0] = '\0';
+    }
+    (void)snprintf(line, sizeof line, reader->line > 0 ? ":%llu" : "", (unsigned long long)reader->line);
+    (void)gs_problem_set(problem, error, NULL, "%s%s: %s%s", path, line, detail, remedy);
+}
+
+static int add_notes(const struct table_reader *reader, const char *path, struct gs_schema_folder *folder) {
+    int error = !reader->sheet.lacks_ids
+                    ? 0
+                    : gs_schema_folder_say(folder, &folder->notes,
+                                           "%s has no column id, so its rows have the ids 1, 2, 3 and so on", path);
+    for (const struct column *each = reader->columns; error == 0 && each < reader->columns + reader->column_count;
+         each++) {
+        error = gs_table_doubts_report(each->doubts, &reader->fields.fields[each->number].column, path,
+                                       reader->sheet.names[each->number], folder);
+    }
+    for (uint32_t i = 0; error == 0 && i < reader->fields.count; i++) {
+        const struct gs_import_field *field = &reader->fields.fields[i];
+        const struct gs_buffer *example = &field->warnings.example;
+        if (field->left_out != NULL && field->column.filled > 0) {
+            error = gs_schema_folder_say(folder, &folder->notes, "%s: column %u %s, and is skipped", path, i + 1,
+                                         field->left_out);
+        } else if (example->length > 0) {
+            error = gs_schema_folder_say(folder, &folder->notes,
+                                         "%s: column \"%s\": %.*s; :text after its name prevents that", path,
+                                         reader->sheet.names[i], (int)example->length, (const char *)example->bytes);
+        }
+    }
+    return error;
+}
+
+static void close_reader(struct table_reader *reader) {
+    gs_sheet_close(&reader->sheet);
+    gs_import_fields_close(&reader->fields);
+    gs_sheet_ids_close(&reader->ids);
+    gs_table_close(&reader->seen);
+    gs_arena_close(&reader->arena);
+    gs_buffer_close(&reader->json);
+    gs_buffer_close(&reader->row);
+    gs_buffer_close(&reader->rows);
+    gs_buffer_close(&reader->lines);
+    gs_buffer_close(&reader->header);
+}
+
+/* If the file has no header either, the reader keeps `error` and its problem. */
+static int read_numbered_rows(struct table_reader *reader, int error) {
+    const struct gs_sheet_source source = {read_bytes, &reader->file};
+    struct gs_sheet sheet;
+    if (gs_sheet_open(&sheet, &source, &(struct gs_sheet_options){0}, &(struct gs_problem){0}) != 0) {
+        return error;
+    }
+    const bool lacks_names = !sheet.is_json && gs_sheet_is_among((uint8_t)sheet.names[0][0], "0123456789");
+    gs_sheet_close(&sheet);
+    if (lacks_names) {
+        return error;
+    }
+    const int file = reader->file;
+    const size_t bytes_max = reader->bytes_max;
+    const struct gs_schema_folder *folder = reader->folder;
+    const struct gs_schema_table *in_force = reader->in_force;
+    close_reader(reader);
+    memset(reader, 0, sizeof *reader); /* a compound literal could need as much of the stack again */
+    reader->file = file;
+    reader->bytes_max = bytes_max;
+    reader->folder = folder;
+    reader->in_force = in_force;
+    reader->has_ids = true;
+    error = gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){0}, &reader->problem);
+    return error != 0 ? error : read_rows(reader);
+}
+
+/* Release 0.5 skips a file without the column id or id:text, unless the table is needed. */
+static int read_file(struct table_reader *reader, bool is_needed) {
+    static const char *const ids[] = {"id", "id:text", "id:integer", "id:number"};
+    const struct gs_sheet_source source = {read_bytes, &reader->file};
+    int error = gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){.id = ids[0]}, &reader->problem);
+    for (size_t i = 1; error != 0 && i < (is_needed ? sizeof ids / sizeof *ids : 2); i++) {
+        if (gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){.id = ids[i]}, &(struct gs_problem){0}) ==
+            0) {
+            reader->has_text_ids = reader->ids.is_trusted = i == 1;
+            reader->needs_integer_ids = i > 1;
+            error = reader->problem.code = 0;
+        }
+    }
+    if (error == 0) {
+        reader->has_ids = !reader->sheet.is_json;
+        error = read_rows(reader);
+    }
+    return error == GS_EINVAL && is_needed && !reader->has_ids ? read_numbered_rows(reader, error) : error;
+}
+
+int gs_schema_table_read(const char *path, size_t bytes_max, bool is_needed, struct gs_schema_folder *folder,
+                         struct gs_schema_table *table, struct gs_problem *problem) {
+    struct table_reader reader = {
+        .file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), .bytes_max = bytes_max, .folder = folder};
+    struct stat about;
+    int error = 0;
+    reader.in_force = folder->in_force != NULL ? gs_schema_folder_find_table(folder->in_force, table->name) : NULL;
+    if (reader.file < 0 || fstat(reader.file, &about) != 0) {
+        error = gs_problem_set(&reader.problem, GS_EIO, "", "%s", strerror(errno));
+    } else {
+        error = about.st_size > GS_REVISION_TABLE_BYTES_MAX ? GS_ETOOBIG : read_file(&reader, is_needed);
+    }
+    table->drops_suffix = reader.drops_suffix;
+    error = error != 0 ? error : build(&reader, &folder->arena, table);
+    error = error != 0 ? error : add_locations(&reader, path, &folder->arena, table);
+    error = error != 0 ? error : add_notes(&reader, path, folder);
+    if (error == GS_ETOOBIG && reader.problem.code == 0) {
+        (void)gs_problem_set(&reader.problem, error, "", "a table may have at most %d MiB",
+                             GS_REVISION_TABLE_BYTES_MAX >> 20);
+    }
+    if (error != 0) {
+        error = reader.has_ids || error == GS_ENOMEM ? (error == GS_ENOTFOUND ? GS_EINVAL : error) : GS_ENOTFOUND;
+        describe(&reader, path, error, problem);
+    }
+    if (reader.file >= 0) {
+        (void)close(reader.file);
+    }
+    close_reader(&reader);
+    return error;
+}
+
+static int find_page(void *context, uint32_t number, struct gs_slice *ret_bytes) {
+    *ret_bytes = gs_schema_table_page(*(const struct gs_slice *)context, number);
+    return 0;
+}
+
+int gs_schema_table_visit(struct gs_slice image, int (*visit)(void *context, uint32_t index, struct gs_slice row),
+                          void *context) {
+    struct gs_data_table table = {.page = find_page, .context = &image, .page_count = count_pages(image)};
+    struct gs_buffer row = {0};
+    int error = gs_data_table_open(&table);
+    for (uint32_t i = 0; error == 0 && i < table.row_count; i++) {
+        row.length = 0;
+        error = gs_data_table_row(&table, NULL, i, &row);
+        error = error != 0 ? error : visit(context, i, gs_contents_of(&row));
+    }
+    gs_buffer_close(&row);
+    gs_data_table_close(&table);
+    return error;
+}
+
+static int write_row(void *out, uint32_t index, struct gs_slice row) {
+    gs_buffer_text(out, index > 0 ? ",\n  " : "\n  ");
+    gs_json_write(row, out);
+    return 0;
+}
+
+int gs_schema_table_write_json(struct gs_slice image, struct gs_buffer *out) {
+    gs_buffer_byte(out, '[');
+    const int error = gs_schema_table_visit(image, write_row, out);
+    gs_buffer_text(out, "\n]\n");
+    return error != 0 ? error : out->failed;
+}
+
+static void write_difference(struct gs_slice id, struct gs_slice old, struct gs_slice new, struct gs_buffer *out) {
+    const struct gs_slice null = gs_characters_of("\xc0");
+    struct gs_buffer line = {0};
+    gs_buffer_printf(&line, "  %c %.*s", old.length == 0 ? '+' : new.length == 0 ? '-' : '~', (int)id.length, id.bytes);
+    for (int side = 0, count = 0; side < 2 && old.length > 0 && new.length > 0; side++) {
+        for (struct gs_items cell = gs_items_of(side == 0 ? old : new); gs_items_next(&cell);) {
+            const struct gs_slice before = gs_items_find(old, cell.name);
+            const struct gs_slice after = gs_items_find(new, cell.name);
+            if (side == 0 ? gs_slice_compare(before, after) != 0 : before.length == 0) {
+                gs_buffer_printf(&line, "%c %.*s ", count++ == 0 ? ':' : ',', (int)cell.name.length, cell.name.bytes);
+                gs_json_write(before.length > 0 ? before : null, &line);
+                gs_buffer_text(&line, " -> ");
+                gs_json_write(after.length > 0 ? after : null, &line);
+            }
+        }
+    }
+    gs_terminal_escape(gs_slice_make(line.bytes, line.length < SHOWN_BYTES_MAX ? line.length : SHOWN_BYTES_MAX), out);
+    gs_buffer_text(out, line.length > SHOWN_BYTES_MAX ? "…\n" : "\n");
+    gs_buffer_close(&line);
+}
+
+int gs_schema_table_compare(struct gs_slice before, struct gs_slice after, struct gs_buffer *out) {
+    struct gs_data_table tables[2] = {{.page = find_page, .context = &before, .page_count = count_pages(before)},
+                                      {.page = find_page, .context = &after, .page_count = count_pages(after)}};
+    struct gs_buffer ids = {0};
+    struct gs_buffer rows[2] = {0};
+    unsigned count = 0;
+    int error = gs_data_table_open(&tables[0]);
+    error = error != 0 ? error : gs_data_table_open(&tables[1]);
+    for (int side = 0; error == 0 && side < 2; side++, ids.length = 0) { /* the second side adds the new rows */
+        error = gs_data_table_ids(&tables[side], &ids);
+        for (struct gs_items id = gs_items_of(gs_contents_of(&ids)); error == 0 && gs_items_next(&id);) {
+            for (int i = 0; error == 0 && i < 2; i++) {
+                struct gs_data_rows found = {0};
+                rows[i].length = 0;
+                error = gs_data_table_find(&tables[i], gs_item_text(id.value), &found);
+                error = error != 0 || found.count == 0 ? error : gs_data_table_row(&tables[i], &found, 0, &rows[i]);
+            }
+            const bool differs = gs_slice_compare(gs_contents_of(&rows[0]), gs_contents_of(&rows[1])) != 0;
+            if ((side == 0 ? differs : rows[0].length == 0) && ++count <= SHOWN_ROWS_MAX) {
+                write_difference(gs_item_text(id.value), gs_contents_of(&rows[0]), gs_contents_of(&rows[1]), out);
+            }
+        }
+    }
+    if (count > SHOWN_ROWS_MAX) {
+        gs_buffer_printf(out, "  and %u more\n", count - SHOWN_ROWS_MAX);
+    }
+    for (int i = 0; i < 2; i++) {
+        gs_buffer_close(&rows[i]);
+        gs_data_table_close(&tables[i]);
+    }
+    gs_buffer_close(&ids);
+    return error != 0 ? error : out->failed;
+}

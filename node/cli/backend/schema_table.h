@@ -1,0 +1,27 @@
+/* Reads and writes the files of a backend's tables, data/NAME.csv and data/NAME.json, with the importer's parser. */
+#ifndef GS_NODE_CLI_BACKEND_SCHEMA_TABLE_H
+#define GS_NODE_CLI_BACKEND_SCHEMA_TABLE_H
+
+#include "node/cli/backend/schema_folder.h"
+
+/* Fills in `table`, except for its name, in the folder's arena, and adds to the folder's `notes` and `traps`. The
+ * folder must already have its actions. If the table `is_needed` and has no ids, the positions of its rows become their
+ * ids.
+ *
+ * Returns 0 or an error, whose detail names the file and the line. The error is GS_ENOTFOUND if no row has an id, so
+ * that the file may not be meant as a table. It is GS_ETOOBIG as soon as the image must exceed `bytes_max`. */
+int gs_schema_table_read(const char *path, size_t bytes_max, bool is_needed, struct gs_schema_folder *folder,
+                         struct gs_schema_table *table, struct gs_problem *problem);
+
+/* Calls `visit` for each row of an image, in order. Returns 0, GS_ENOMEM, GS_EFORMAT or the first error of `visit`. */
+int gs_schema_table_visit(struct gs_slice image, int (*visit)(void *context, uint32_t index, struct gs_slice row),
+                          void *context);
+/* Appends the rows of an image as a JSON array, with a line for each. Returns 0, GS_ENOMEM or GS_EFORMAT. */
+int gs_schema_table_write_json(struct gs_slice image, struct gs_buffer *out);
+/* Appends an escaped line for each of the first rows that differ, and the number of the others. It returns the same. */
+int gs_schema_table_compare(struct gs_slice before, struct gs_slice after, struct gs_buffer *out);
+
+/* Returns a page of an image, or an empty slice after the last one. */
+struct gs_slice gs_schema_table_page(struct gs_slice image, uint32_t number);
+
+#endif

@@ -1,0 +1,137 @@
+#include "node/cli/backend/schema_table_types.h"
+
+#include "node/base/items.h"
+#include "node/base/system/terminal.h"
+#include "node/base/table.h"
+#include "node/cli/backend/schema_table.h"
+
+#include <string.h>
+
+enum type { TEXT, NUMBER, BOOLEAN, LIST, MAP, TYPE_COUNT };
+enum side { BEFORE, AFTER };
+
+static const char *const type_names[] = {"text", "numbers", "booleans", "lists", "maps"};
+
+struct column {
+    struct gs_table_entry entry; /* key: a name such as "stats.attack" or "drops[]" */
+    struct column *next;
+    unsigned types[2]; /* for each side, a bit for each type */
+    enum type added;   /* the first type that only the new side has */
+    uint32_t row;      /* of the first value with that type */
+};
+
+struct survey {
+    struct gs_arena arena;
+    struct gs_table by_name;
+    struct column *first, **last;
+    struct gs_buffer name;
+    enum side side;
+    uint32_t row;
+    bool had_own_ids; /* the old side's ids are not the positions of its rows */
+};
+
+static enum type type_of(enum gs_kind kind) {
+    return kind == GS_KIND_INT || kind == GS_KIND_DOUBLE ? NUMBER
+           : kind == GS_KIND_BOOL                        ? BOOLEAN
+           : kind == GS_KIND_ARRAY                       ? LIST
+           : kind == GS_KIND_MAP                         ? MAP
+                                                         : TEXT;
+}
+
+static unsigned added_types(const struct column *column) {
+    return column->types[AFTER] & ~column->types[BEFORE];
+}
+
+/* Records that the column `survey->name` has a value of this type. */
+static int record(struct survey *survey, enum type type) {
+    const struct gs_slice name = gs_contents_of(&survey->name);
+    struct column *column = (struct column *)gs_table_find(&survey->by_name, name);
+    if (column == NULL) {
+        const struct column fresh = {
+            .entry.key = {gs_arena_copy(&survey->arena, name.bytes, name.length), name.length}};
+        column = gs_arena_copy(&survey->arena, &fresh, sizeof fresh);
+        if (column == NULL || fresh.entry.key.bytes == NULL || gs_table_insert(&survey->by_name, &column->entry) != 0) {
+            return GS_ENOMEM;
+        }
+        *survey->last = column;
+        survey->last = &column->next;
+    }
+    if (added_types(column) == 0) {
+        column->added = type;
+        column->row = survey->row;
+    }
+    column->types[survey->side] |= 1U << type;
+    return 0;
+}
+
+/* Records the members of a map, or the elements of a list, whose own name is `survey->name`. */
+static int see_items(struct survey *survey, struct gs_slice container) {
+    const size_t length = survey->name.length;
+    int error = 0;
+    for (struct gs_items each = gs_items_of(container); error == 0 && gs_items_next(&each);) {
+        const enum gs_kind kind = gs_value_kind(each.value);
+        gs_buffer_text(&survey->name, !each.is_map ? "[]" : length > 0 ? "." : "");
+        gs_buffer_append(&survey->name, each.name.bytes, each.name.length);
+        error = survey->name.failed;
+        error = error != 0 || kind == GS_KIND_NIL || survey->name.length == 0 ? error : record(survey, type_of(kind));
+        error = error != 0 ? error : see_items(survey, each.value);
+        survey->name.length = length;
+    }
+    return error;
+}
+
+static int see_row(void *context, uint32_t index, struct gs_slice row) {
+    struct survey *survey = context;
+    const struct gs_slice id = gs_map_get(row, "id");
+    struct gs_reader reader;
+    gs_reader_init(&reader, id.bytes, id.length);
+    survey->had_own_ids |= survey->side == BEFORE && gs_read_int(&reader) != (int64_t)index + 1;
+    survey->row = index;
+    return see_items(survey, row);
+}
+
+static void begin_warning(const struct gs_schema_table *table, const struct column *column) {
+    if (table->path != NULL) {
+        gs_print("warning: %s:%llu: ", table->path, (unsigned long long)table->lines[column->row]);
+    } else {
+        gs_print("warning: table %s: ", table->name);
+    }
+    gs_print("column \"%.*s\" ", (int)column->entry.key.length, (const char *)column->entry.key.bytes);
+}
+
+static void warn_of_type(const struct gs_schema_table *table, const struct column *column) {
+    const char *joint = "";
+    begin_warning(table, column);
+    gs_print("has %s, but ", type_names[column->added]);
+    for (unsigned type = 0; type < TYPE_COUNT; type++) {
+        if ((column->types[BEFORE] & 1U << type) != 0) {
+            gs_print("%s%s", joint, type_names[type]);
+            joint = " and ";
+        }
+    }
+    gs_print(" in the revision in force; if code and stored data allow for that, accept it with --changed-types\n");
+}
+
+int gs_schema_table_check_types(struct gs_slice before, const struct gs_schema_table *table, uint32_t *warning_count) {
+    struct survey survey = {.side = BEFORE};
+    survey.last = &survey.first;
+    int error = gs_schema_table_visit(before, see_row, &survey);
+    survey.side = AFTER;
+    error = error != 0 ? error : gs_schema_table_visit(table->image, see_row, &survey);
+    if (error == 0 && table->is_numbered && survey.had_own_ids) {
+        gs_print("warning: %s:1: the column id of the revision in force is missing, so the rows get other ids; restore "
+                 "it, or accept that with --changed-types\n",
+                 table->path);
+        *warning_count += 1;
+    }
+    for (const struct column *column = survey.first; error == 0 && column != NULL; column = column->next) {
+        if (column->types[BEFORE] != 0 && added_types(column) != 0) {
+            warn_of_type(table, column);
+            *warning_count += 1;
+        }
+    }
+    gs_buffer_close(&survey.name);
+    gs_table_close(&survey.by_name);
+    gs_arena_close(&survey.arena);
+    return error;
+}

@@ -1,0 +1,13 @@
+/* Compares the types of a table's columns with those of the table in force, on which code and stored data depend. The
+ * types are those that Lua tells apart, so whole numbers and fractions have the same one. */
+#ifndef GS_NODE_CLI_BACKEND_SCHEMA_TABLE_TYPES_H
+#define GS_NODE_CLI_BACKEND_SCHEMA_TABLE_TYPES_H
+
+#include "node/cli/backend/schema_folder.h"
+
+/* Prints a warning for each column of `table` that has a type that it lacks in the image `before`, and counts it.
+ * Members of maps and elements of lists count as columns. A column without values has no type. The loss of the column
+ * id is a warning too. Returns 0, GS_ENOMEM or GS_EFORMAT. */
+int gs_schema_table_check_types(struct gs_slice before, const struct gs_schema_table *table, uint32_t *warning_count);
+
+#endif

@@ -1,0 +1,419 @@
+/* `globalstate rollback` cancels all events that match a filter. It stores no progress, because the node skips events
+ * that are already canceled. The search ends before the first write, so it never finds what the rollback causes.
+ * With --follow, it works in rounds until the node finds no more dependent events, because the game goes on meanwhile.
+ * Each round takes all events that are still in effect, because a new dependent event may be what has blocked one.
+ */
+#include "node/base/items.h"
+#include "node/base/system/terminal.h"
+#include "node/cli/command_line.h"
+#include "node/cli/options.h"
+#include "node/cli/regions.h"
+#include "node/cli/rollback/rollback_advice.h"
+#include "node/cli/rollback/rollback_trace.h"
+#include "node/cli/sender.h"
+#include "node/history/rollback_consequences.h"
+#include "node/model/revocable.h"
+
+#include "gossip/batch.h"
+
+#include <globalstate/json_document.h>
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <unistd.h>
+
+enum { REASON_BYTES_MAX = 1000, CONNECTIONS_MAX = 256, ROUNDS_MAX = 20 };
+
+struct command {
+    struct gs_shards shards;
+    struct gs_event_filter filter;
+    struct gs_rollback_options options;
+    uint64_t connections;
+    const char *token_file;
+    bool is_dry_run, is_confirmed, wants_json;
+    struct gs_buffer json;
+    struct gs_found_events found;
+    bool has_failures;
+    uint64_t canceled;
+};
+
+/* Returns the number of events that it did not reach. */
+static uint64_t send_groups(const struct command *command, struct gs_rollback_run *run, struct gs_event_group *groups) {
+    uint64_t total = 0;
+    for (const struct gs_event_group *group = groups; group != NULL; group = group->next) {
+        total += group->count;
+        for (uint32_t i = 0; i < group->count; i++) { /* Only an event's last failure counts. */
+            free(group->events[i]->failure);
+            group->events[i]->failure = NULL;
+        }
+    }
+    total += run->report.done;
+    run->report.failed = 0;
+    struct gs_sender *sender = gs_sender_open(command->shards.url, command->shards.token,
+                                              (uint32_t)command->connections, gs_rollback_cancel_group, run);
+    gs_progress_start(&run->bulk.progress, run->is_dry_run ? "previewing" : "canceling", "events", total, false);
+    for (struct gs_event_group *group = groups; sender != NULL && group != NULL; group = group->next) {
+        gs_sender_put(sender, group);
+    }
+    if (sender == NULL) {
+        gs_problem_set(&run->bulk.failure, GS_ENOMEM, "", "out of memory or threads");
+    }
+    gs_sender_close(sender);
+    gs_progress_finish(&run->bulk.progress, run->report.done + run->report.failed);
+    return total - run->report.done - run->report.failed;
+}
+
+/* The dependent events come after the matches. */
+static struct gs_found_event *event_at(const struct gs_found_shard *shard, uint32_t index) {
+    const uint32_t matches = shard->matches.count;
+    return index < matches ? shard->matches.events[index] : shard->dependents.events[index - matches];
+}
+
+/* An event that has failed gets a second round, because what blocked it may have passed. */
+static bool needs_round(const struct gs_found_shard *shard) {
+    bool any = false;
+    for (uint32_t i = 0; i < shard->matches.count + shard->dependents.count && !any; i++) {
+        const struct gs_found_event *event = event_at(shard, i);
+        any = !event->is_done && !event->is_held && event->rounds < 2;
+    }
+    return any;
+}
+
+/* Returns the groups of a round. After the first one, it omits the shards that have nothing new to try. */
+static struct gs_event_group *prepare_round(struct command *command, struct gs_rollback_run *run, bool is_first) {
+    struct gs_shards *shards = &command->shards;
+    struct gs_event_group *groups = NULL;
+    gs_consequence_report_begin_round(&run->report.consequences);
+    while (gs_shards_next(shards)) {
+        struct gs_found_shard *shard = &command->found.shards[shards->current.index];
+        const uint64_t failed = shards->failed | atomic_load(&run->bulk.failed_shards);
+        if (shard->matches.count == 0 || (failed >> shards->current.index & 1) != 0) {
+            continue;
+        }
+        int status = is_first && !command->options.follows ? 0 : gs_rollback_trace(shards, &command->found, run);
+        if (status == 0 && (is_first || (command->options.follows && needs_round(shard))) &&
+            gs_found_make_groups(&command->found, shards->current, &groups) != 0) {
+            status = gs_cli_fail("rollback", "out of memory");
+        }
+        gs_shards_record(shards, status);
+    }
+    return groups;
+}
+
+/* Returns an amount that `event` took from a counter which `cause` had raised, or NULL. */
+static const struct gs_found_amount *find_spent(const struct gs_found_event *event,
+                                                const struct gs_found_event *cause) {
+    for (const struct gs_found_amount *spent = event->amounts; spent != NULL; spent = spent->next) {
+        for (const struct gs_found_amount *gain = cause->amounts; spent->by < 0 && gain != NULL; gain = gain->next) {
+            if (gain->by > 0 && gain->aggregate == spent->aggregate && gs_slice_compare(gain->path, spent->path) == 0) {
+                return spent;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* Names the canceled events that came after one which stays in effect, on an aggregate that may connect the two. The
+ * node does not say whether a match depends on another one, so their amounts are compared. */
+static void report_refunds(const struct gs_found_shard *shard, struct gs_rollback_run *run) {
+    const uint32_t count = shard->matches.count + shard->dependents.count;
+    for (void *each = NULL; (each = gs_table_next(&shard->aggregates, each)) != NULL;) {
+        ((struct gs_found_aggregate *)each)->blocked = NULL;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const struct gs_found_event *event = event_at(shard, i);
+        for (uint32_t j = 0; !event->is_done && j < event->count; j++) {
+            struct gs_found_aggregate *on = event->aggregates[j];
+            if (on->is_changed[run->is_dry_run] && (on->blocked == NULL || event->ms < on->blocked->ms)) {
+                on->blocked = event;
+            }
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const struct gs_found_event *event = event_at(shard, i);
+        for (uint32_t j = 0; event->is_done && j < event->count; j++) {
+            const struct gs_found_event *cause = event->aggregates[j]->blocked;
+            const struct gs_found_amount *spent = cause != NULL ? find_spent(event, cause) : NULL;
+            if (cause != NULL && cause->ms <= event->ms &&
+                (spent != NULL || (event->aggregates[j]->is_binding && !run->is_dry_run))) {
+                gs_rollback_report_add_refund(&run->report, event, cause, spent);
+                break;
+            }
+        }
+    }
+}
+
+/* Reports the failures of the events, and resets the events for another pass. */
+static void report_failures(const struct gs_event_group *list, struct gs_rollback_report *report) {
+    for (uint32_t i = 0; i < list->count; i++) {
+        struct gs_found_event *event = list->events[i];
+        if (event->failure != NULL) {
+            gs_rollback_report_add_failure(report, event);
+        }
+        free(event->failure);
+        event->failure = NULL;
+        event->is_done = event->is_held = false;
+        event->rounds = 0;
+    }
+}
+
+/* Previews or cancels all events, and prints the result. Returns 1 if it did not reach all of them. Without --follow,
+ * the second round only asks for the consequences. */
+static int run_pass(struct command *command, bool is_dry_run) {
+    struct gs_rollback_run run = {.options = &command->options,
+                                  .found = &command->found,
+                                  .is_dry_run = is_dry_run,
+                                  .report.keeps_json = command->wants_json,
+                                  .bulk.lock = PTHREAD_MUTEX_INITIALIZER};
+    const bool follows = command->options.follows;
+    struct gs_event_group *groups = prepare_round(command, &run, true);
+    uint64_t left = 0;
+    for (uint32_t round = 0; groups != NULL && round < ROUNDS_MAX; round++) {
+        run.is_later_round = round > 0;
+        left += send_groups(command, &run, groups);
+        groups = (is_dry_run && follows) || gs_bulk_is_interrupted() ? NULL : prepare_round(command, &run, false);
+    }
+    run.report.failed = 0;
+    for (struct gs_found_shard *shard = command->found.shards; shard < command->found.shards + GS_SHARDS_MAX; shard++) {
+        report_refunds(shard, &run);
+        report_failures(&shard->matches, &run.report);
+        report_failures(&shard->dependents, &run.report);
+        shard->dependents.count = 0;
+    }
+    for (uint32_t i = 0; command->shards.failed == 0 && i < command->options.kept_type_count; i++) {
+        gs_consequence_report_check_keep(&run.report.consequences, command->options.kept_types[i]);
+    }
+    if (command->wants_json) {
+        gs_rollback_report_write_json(&run.report, &command->json);
+    }
+    int status =
+        gs_rollback_report_print(&run.report, is_dry_run, follows) != 0 ? gs_cli_fail("rollback", "out of memory") : 0;
+    status |= gs_bulk_finish(&run.bulk, &command->shards, left, GS_SHARDS_REPEAT);
+    if (groups != NULL || (follows && left == 0 && gs_bulk_is_interrupted())) {
+        status = gs_cli_fail("rollback", "further events may depend on the canceled ones; %s", GS_SHARDS_REPEAT);
+    }
+    const struct gs_consequence_report *consequences = &run.report.consequences;
+    command->has_failures =
+        run.report.failed > 0 || (follows && (consequences->kept > 0 || consequences->breaks_bound ||
+                                              (consequences->has_timers && !command->options.keeps_timers)));
+    command->canceled = run.report.canceled;
+    gs_rollback_report_close(&run.report);
+    return status;
+}
+
+static bool confirm(void) {
+    char line[16];
+    gs_print_to(stderr, "Cancel these events? [y/N] ");
+    return fgets(line, sizeof line, stdin) != NULL && (strcasecmp(line, "y\n") == 0 || strcasecmp(line, "yes\n") == 0);
+}
+
+static void print_matches(const struct command *command) {
+    struct gs_buffer until = {0};
+    gs_json_time(&until, NULL, command->found.newest_ms);
+    gs_print("%" PRIu64 " events match.\n", command->found.count);
+    if (command->found.count > 0 && command->filter.until_ms == UINT64_MAX && until.failed == 0) {
+        gs_print("To exclude newer events when you run this command again, add --until %.*s\n", (int)until.length - 2,
+                 (const char *)until.bytes + 1);
+    }
+    (void)fflush(stdout);
+    gs_buffer_close(&until);
+}
+
+static void print_take_back(struct command *command) {
+    struct gs_buffer line = {0};
+    const bool is_complete =
+        gs_rollback_write_take_back(&command->shards, &command->found, command->options.reason, &line);
+    gs_buffer_text(&line, command->options.keeps_timers ? " --keep-timers" : "");
+    gs_rollback_write_flag("url", command->shards.url, &line);
+    gs_rollback_write_flag("token-file", command->token_file, &line);
+    gs_rollback_write_flag("shard", command->shards.option, &line);
+    if (line.failed == 0) {
+        gs_print("To take back this run%s:\n  %.*s\n",
+                 is_complete ? "" : ", replace START with the time at which it began", (int)line.length,
+                 (const char *)line.bytes);
+        gs_json_slice(&command->json, "takeBack", gs_contents_of(&line));
+    }
+    gs_buffer_close(&line);
+}
+
+static int cancel_found(struct command *command) {
+    if (command->is_dry_run || !command->is_confirmed) {
+        const int status = run_pass(command, true);
+        if (status != 0 || command->is_dry_run || command->canceled == 0) {
+            return status;
+        }
+        if (!confirm()) {
+            return gs_cli_fail("rollback", "not confirmed; nothing was changed");
+        }
+    }
+    gs_bulk_catch_interrupts();
+    const int status = run_pass(command, false);
+    if (command->canceled > 0) {
+        print_take_back(command);
+    }
+    return status;
+}
+
+static int roll_back(struct command *command) {
+    struct gs_shards *shards = &command->shards;
+    int status = gs_shards_select_all(shards);
+    if (status != 0) {
+        return status;
+    }
+    while (gs_shards_next(shards)) {
+        gs_shards_record(shards, gs_rollback_search(shards, &command->filter, &command->found));
+    }
+    if (shards->failed != gs_shards_selected(shards)) {
+        print_matches(command);
+        gs_rollback_warn_of_erasures(shards, &command->filter);
+    }
+    gs_json_uint(&command->json, "matches", command->found.count);
+    if (command->found.count == 0 && shards->failed == 0) {
+        gs_rollback_suggest_filter(shards, &command->filter);
+        gs_rollback_report_write_json(&(struct gs_rollback_report){0}, &command->json);
+    }
+    status = command->found.count > 0 ? cancel_found(command) : 0;
+    if (command->found.is_incomplete) {
+        status = gs_cli_fail("rollback", "the search may have missed events, as reported above");
+    }
+    return gs_shards_finish(shards, GS_SHARDS_REPEAT) != 0 || command->has_failures ? 1 : status;
+}
+
+/* The document is all that goes to stdout. The usual text goes to stderr. */
+static int roll_back_with_json(struct command *command) {
+    const int saved = dup(STDOUT_FILENO);
+    if (saved < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0) {
+        return gs_cli_fail("rollback", "cannot redirect the standard output");
+    }
+    gs_json_object(&command->json, NULL);
+    const int status = roll_back(command);
+    gs_json_end_object(&command->json);
+    gs_buffer_byte(&command->json, '\n');
+    (void)fflush(stdout);
+    const bool is_restored = dup2(saved, STDOUT_FILENO) >= 0;
+    close(saved);
+    if (!is_restored || command->json.failed != 0) {
+        return gs_cli_fail("rollback", "cannot print the JSON document");
+    }
+    gs_print_lines(stdout, gs_contents_of(&command->json));
+    return status;
+}
+
+static int read_time(const char *flag, const char *text, uint64_t *ret_ms) {
+    /* gs_time_parse also accepts milliseconds, so "2026" would select the whole history. */
+    return text == NULL || (strchr(text, ':') != NULL && gs_time_parse(gs_characters_of(text), ret_ms) == 0)
+               ? 0
+               : gs_cli_usage("rollback", "--%s: \"%s\" is not a time such as 2026-01-31T12:00:00Z", flag, text);
+}
+
+static int check_arguments(const struct command *command) {
+    const struct gs_event_filter *filter = &command->filter;
+    const size_t length = strlen(command->options.reason);
+    if (filter->until_ms < filter->since_ms) {
+        return gs_cli_usage("rollback", "--until is before --since");
+    }
+    if (length == 0 || length > REASON_BYTES_MAX || !gs_utf8_valid(command->options.reason, length)) {
+        return gs_cli_usage("rollback", "--reason must be 1 to %d bytes of UTF-8", REASON_BYTES_MAX);
+    }
+    if (filter->event_type != NULL && (!gs_id_valid(gs_characters_of(filter->event_type)) ||
+                                       !gs_event_type_is_revocable(gs_characters_of(filter->event_type)))) {
+        return gs_cli_usage("rollback", "--event-type: \"%s\" is not a type of event that clients write%s",
+                            filter->event_type,
+                            strcmp(filter->event_type, GS_ROLLBACK_EVENT_TYPE) == 0 ? "; use --take-back" : "");
+    }
+    for (uint32_t i = 0; i < command->options.kept_type_count; i++) {
+        if (!command->options.follows || !gs_id_valid(gs_characters_of(command->options.kept_types[i]))) {
+            return gs_cli_usage("rollback", "--keep needs --follow, and the name of an event type");
+        }
+    }
+    if (filter->actor != NULL && filter->actor[0] == '\0') {
+        return gs_cli_usage("rollback", "--actor must not be empty");
+    }
+    if (filter->subject != NULL && filter->subject[0] == '\0') {
+        return gs_cli_usage("rollback", "--subject must not be empty");
+    }
+    if (filter->taken_back != NULL && (filter->taken_back[0] == '\0' || filter->event_type != NULL)) {
+        return gs_cli_usage("rollback", "--take-back needs the reason of an earlier run, and excludes --event-type");
+    }
+    if (command->options.skips_search && command->options.follows) {
+        return gs_cli_usage("rollback", "--follow needs the search that --no-consequences skips");
+    }
+    if (!command->is_dry_run && !command->is_confirmed && command->wants_json) {
+        return gs_cli_usage("rollback", "--json needs --yes or --dry-run");
+    }
+    if (!command->is_dry_run && !command->is_confirmed && isatty(STDIN_FILENO) != 1) {
+        return gs_cli_usage("rollback", "there is no terminal to ask for confirmation; add --yes or --dry-run");
+    }
+    return 0;
+}
+
+int gs_cli_rollback(int argc, char **argv) {
+    struct command command = {.shards = {.command = "rollback", .url = "http://127.0.0.1:8087"},
+                              .filter.until_ms = UINT64_MAX};
+    const char *since = NULL;
+    const char *until = NULL;
+    const char *connections = "16";
+    const char *kept_types[GS_CONSEQUENCES_KEPT_TYPES_MAX];
+    struct gs_option options[] = {
+        {"since", &since, 1, 0, "cancel events from this time on (RFC 3339)"},
+        {"until", &until, 1, 0, "cancel events up to and including this time (default: now)"},
+        {"event-type", &command.filter.event_type, 1, 0, "cancel only events of this type, or calls of this action"},
+        {"subject", &command.filter.subject, 1, 0, "cancel only events by or for this subject, such as player:SUB"},
+        {"actor", &command.filter.actor, 1, 0, "cancel only events that this subject wrote"},
+        {"reason", &command.options.reason, 1, 0, "the reason, which is stored in each rollback event"},
+        {"dry-run", NULL, 1, 0,
+         "print the differences (with scope state:read) and the consequences, and write nothing"},
+        {"yes", NULL, 1, 0, "do not ask for confirmation"},
+        {"follow", NULL, 1, 0, "also cancel the later events that could not have happened without these"},
+        {"keep", kept_types, GS_CONSEQUENCES_KEPT_TYPES_MAX, 0, "never follow into events of this type (repeatable)"},
+        {"keep-timers", NULL, 1, 0, "neither remove nor restore timers, so that a canceled run is not repeated"},
+        {"no-consequences", NULL, 1, 0, "skip the search for dependent events and other consequences"},
+        {"take-back", &command.filter.taken_back, 1, 0, "cancel the period's rollbacks that have this reason"},
+        {"json", NULL, 1, 0, "print JSON"},
+        {"url", &command.shards.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
+        {"token-file", &command.token_file, 1, 0,
+         "file containing a JWT with scopes events:read, state:write and sync:read"},
+        {"shard", &command.shards.option, 1, 0, GS_SHARD_HELP_ALL},
+        {"connections", &connections, 1, 0, "number of concurrent requests (default 16)"},
+        {"move-homes", NULL, 1, 0, GS_MOVE_HOMES_HELP},
+        {NULL, NULL, 0, 0, NULL},
+    };
+    uint32_t words = 0;
+    const int parsed = gs_options_parse(
+        "rollback", "--since TIME [--until TIME] [--event-type NAME] [--subject SUBJECT] --reason TEXT …", argc, argv,
+        options, NULL, 0, &words);
+    if (parsed != 0) {
+        return parsed > 0 ? 0 : 2;
+    }
+    if (gs_option_is_given(options, "move-homes")) {
+        gs_sender_move_homes();
+    }
+    if (since == NULL || command.options.reason == NULL) {
+        return gs_cli_usage("rollback", "--since and --reason are required");
+    }
+    command.is_dry_run = gs_option_is_given(options, "dry-run");
+    command.is_confirmed = gs_option_is_given(options, "yes");
+    command.wants_json = gs_option_is_given(options, "json");
+    command.options.skips_search = gs_option_is_given(options, "no-consequences");
+    command.options.follows = gs_option_is_given(options, "follow");
+    command.options.kept_types = kept_types;
+    command.options.kept_type_count = options[9].count;
+    command.options.keeps_timers = gs_option_is_given(options, "keep-timers");
+    if (read_time("since", since, &command.filter.since_ms) != 0 ||
+        read_time("until", until, &command.filter.until_ms) != 0 ||
+        !gs_option_number("rollback", "connections", connections, 1, CONNECTIONS_MAX, &command.connections) ||
+        check_arguments(&command) != 0) {
+        return 2;
+    }
+    struct gs_buffer token = {0};
+    if (gs_region_token("rollback", command.token_file, &token) != 0) {
+        return 1;
+    }
+    command.shards.token = (const char *)token.bytes;
+    const int status = command.wants_json ? roll_back_with_json(&command) : roll_back(&command);
+    gs_buffer_close(&command.json);
+    gs_found_close(&command.found);
+    gs_buffer_close(&token);
+    return status;
+}
