@@ -1,5 +1,5 @@
 #include "failing_memory.h"
-#include "node/script/lint.h"
+#include "node/script/analysis/lint.h"
 #include "node/script/room.h"
 #include "tests/support/script_host.h"
 

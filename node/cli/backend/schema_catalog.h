@@ -3,7 +3,7 @@
 #define GS_NODE_CLI_BACKEND_SCHEMA_CATALOG_H
 
 #include "node/cli/backend/schema_folder.h"
-#include "node/script/lint_catalog.h"
+#include "node/script/analysis/lint_catalog.h"
 
 /* The catalog borrows `folder`, and lives in `arena`. A type or table without a valid file lacks nothing, and neither
  * does a schema that is not closed. Returns 0 or GS_ENOMEM. */

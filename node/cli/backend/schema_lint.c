@@ -5,7 +5,7 @@
 #include "node/cli/backend/schema_location.h"
 #include "node/cli/backend/schema_type_lint.h"
 #include "node/model/action.h"
-#include "node/script/lint.h"
+#include "node/script/analysis/lint.h"
 
 #include <ctype.h>
 #include <stdio.h>

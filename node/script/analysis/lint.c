@@ -4,12 +4,12 @@
  *
  * A pass over a library depends on the action only through questions about names (`ask`). The cache keeps the results
  * with these questions, and they apply to every action that gives the same answers. */
-#include "node/script/lint.h"
+#include "node/script/analysis/lint.h"
 
+#include "node/script/analysis/lint_keys.h"
+#include "node/script/analysis/path_lint.h"
 #include "node/script/context.h"
 #include "node/script/language.h"
-#include "node/script/lint_keys.h"
-#include "node/script/path_lint.h"
 #include "node/script/tokens.h"
 
 #include <globalstate/codec.h>

@@ -1,10 +1,10 @@
 /* Finds the places where numbers as keys make JSON differ from a Lua table: a string key that is compared with a
  * number, a sequence of rows that is visited in the order of texts, and a map of ids that would become a list. Checks
  * have no such findings. */
-#ifndef GS_NODE_SCRIPT_LINT_KEYS_H
-#define GS_NODE_SCRIPT_LINT_KEYS_H
+#ifndef GS_NODE_SCRIPT_ANALYSIS_LINT_KEYS_H
+#define GS_NODE_SCRIPT_ANALYSIS_LINT_KEYS_H
 
-#include "node/script/lint_shapes.h"
+#include "node/script/analysis/lint_shapes.h"
 
 /* Returns the first variable of a `for` loop over `iterator`. */
 struct gs_shape gs_lint_keys_of(const struct gs_shapes *shapes, struct gs_shape iterator);

@@ -3,10 +3,10 @@
  * The parser (lint.c) gives each expression a *shape*, which says what part of a state or table it is, or what constant
  * it holds. The functions here derive shapes from each other. Where two origins are possible, the shape is unknown, and
  * nothing is reported. The zeroed shape is the unknown one. */
-#ifndef GS_NODE_SCRIPT_LINT_SHAPES_H
-#define GS_NODE_SCRIPT_LINT_SHAPES_H
+#ifndef GS_NODE_SCRIPT_ANALYSIS_LINT_SHAPES_H
+#define GS_NODE_SCRIPT_ANALYSIS_LINT_SHAPES_H
 
-#include "node/script/lint_catalog.h"
+#include "node/script/analysis/lint_catalog.h"
 
 enum { GS_SHAPE_DEPTH_MAX = 4 /* deeper names are not compared */, GS_SHAPE_ARGUMENTS_MAX = 3 };
 enum { GS_SHAPE_LOCAL_RESULT = -1, GS_SHAPE_MEMBER_RESULT = -2 };

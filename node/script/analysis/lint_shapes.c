@@ -1,6 +1,6 @@
-#include "node/script/lint_shapes.h"
+#include "node/script/analysis/lint_shapes.h"
 
-#include "node/script/lint_keys.h"
+#include "node/script/analysis/lint_keys.h"
 
 #include <globalstate/error.h>
 

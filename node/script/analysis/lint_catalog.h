@@ -1,6 +1,6 @@
 /* Tells the linter (lint.h) which fields, rows and columns the schemas and tables of a release have. */
-#ifndef GS_NODE_SCRIPT_LINT_CATALOG_H
-#define GS_NODE_SCRIPT_LINT_CATALOG_H
+#ifndef GS_NODE_SCRIPT_ANALYSIS_LINT_CATALOG_H
+#define GS_NODE_SCRIPT_ANALYSIS_LINT_CATALOG_H
 
 #include <globalstate/delta.h>
 

@@ -1,4 +1,4 @@
-#include "node/script/outline.h"
+#include "node/script/analysis/outline.h"
 
 #include <globalstate/error.h>
 

@@ -4,10 +4,10 @@
  * path that is meant to be short: a last expression without a value, an appended nil, or a copy. This analysis follows
  * each `path` back to where it is built, through the variables, parameters and results of an action and its libraries.
  * It identifies functions and members by their names alone. Private to node/script/. */
-#ifndef GS_NODE_SCRIPT_PATH_LINT_H
-#define GS_NODE_SCRIPT_PATH_LINT_H
+#ifndef GS_NODE_SCRIPT_ANALYSIS_PATH_LINT_H
+#define GS_NODE_SCRIPT_ANALYSIS_PATH_LINT_H
 
-#include "node/script/lint.h"
+#include "node/script/analysis/lint.h"
 #include "node/script/room.h"
 
 /* Appends to the findings of `lint`, whose action is loaded in `lua`. It raises a Lua error if memory runs out,

@@ -1,4 +1,4 @@
-#include "node/script/lint_keys.h"
+#include "node/script/analysis/lint_keys.h"
 
 #include <globalstate/error.h>
 

@@ -2,8 +2,8 @@
  *
  * A position is the index of a token, and 0 means none. Empty tokens surround each source, so a caller may look up to
  * three tokens to either side. Private to node/script/. */
-#ifndef GS_NODE_SCRIPT_OUTLINE_H
-#define GS_NODE_SCRIPT_OUTLINE_H
+#ifndef GS_NODE_SCRIPT_ANALYSIS_OUTLINE_H
+#define GS_NODE_SCRIPT_ANALYSIS_OUTLINE_H
 
 #include "node/script/tokens.h"
 

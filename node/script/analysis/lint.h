@@ -3,11 +3,11 @@
  * The source is compiled in the sandbox, and each name that it reads is looked up there. A name counts as defined if
  * any code of the source or its libraries assigns it. Where a value's origin is not evident, nothing is reported. The
  * comment "-- strict: accept" suppresses the findings of its line. */
-#ifndef GS_NODE_SCRIPT_LINT_H
-#define GS_NODE_SCRIPT_LINT_H
+#ifndef GS_NODE_SCRIPT_ANALYSIS_LINT_H
+#define GS_NODE_SCRIPT_ANALYSIS_LINT_H
 
 #include "node/script/action.h"
-#include "node/script/lint_catalog.h"
+#include "node/script/analysis/lint_catalog.h"
 
 struct gs_lint_argument {
     struct gs_slice name;

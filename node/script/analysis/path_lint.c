@@ -1,6 +1,6 @@
-#include "node/script/path_lint.h"
+#include "node/script/analysis/path_lint.h"
 
-#include "node/script/outline.h"
+#include "node/script/analysis/outline.h"
 
 #include <globalstate/codec.h>
 
