@@ -2,7 +2,7 @@
 
 #include "node/history/event_cursor.h"
 #include "node/history/locate.h"
-#include "node/history/rollback_causality.h"
+#include "node/history/rollback/rollback_causality.h"
 
 #include <string.h>
 

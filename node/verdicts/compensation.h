@@ -6,7 +6,7 @@
 #define GS_NODE_VERDICTS_COMPENSATION_H
 
 #include "node/history/event_cursor.h"
-#include "node/history/rollback_plan.h"
+#include "node/history/rollback/rollback_plan.h"
 #include "node/verdicts/violation_set.h"
 
 /* Builds the write command that reverts the cursor's event and records the violation. The command borrows nothing, and

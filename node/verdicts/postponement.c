@@ -1,7 +1,7 @@
 #include "node/verdicts/postponement.h"
 
 #include "node/history/locate.h"
-#include "node/history/rollback_expiry.h"
+#include "node/history/rollback/rollback_expiry.h"
 #include "node/model/event_types.h"
 #include "node/model/import.h"
 

@@ -11,7 +11,7 @@
 #define GS_NODE_VERDICTS_POSTPONEMENT_H
 
 #include "node/history/event_cursor.h"
-#include "node/history/rollback_plan.h"
+#include "node/history/rollback/rollback_plan.h"
 #include "node/model/verdicts.h"
 
 /* The cursor is at a gs.expired event, of which `change` is the change. `facts` describes `cursor->past->origins`.

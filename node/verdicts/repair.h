@@ -9,7 +9,7 @@
 #ifndef GS_NODE_VERDICTS_REPAIR_H
 #define GS_NODE_VERDICTS_REPAIR_H
 
-#include "node/history/rollback_causality.h"
+#include "node/history/rollback/rollback_causality.h"
 #include "node/model/verdicts.h"
 
 /* Zero it before use, and free it with gs_repairs_close. */

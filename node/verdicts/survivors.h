@@ -1,10 +1,10 @@
 /* The state against which an event is validated: that of all earlier events on an aggregate, without the violating
- * events of its episode. It is the twin that a rollback of those events would build (node/history/rollback_window.h),
- * and it follows the sweep from event to event. */
+ * events of its episode. It is the twin that a rollback of those events would build
+ * (node/history/rollback/rollback_window.h), and it follows the sweep from event to event. */
 #ifndef GS_NODE_VERDICTS_SURVIVORS_H
 #define GS_NODE_VERDICTS_SURVIVORS_H
 
-#include "node/history/rollback_window.h"
+#include "node/history/rollback/rollback_window.h"
 #include "node/verdicts/sweep.h"
 #include "node/verdicts/violation_set.h"
 

@@ -2,7 +2,7 @@
 
 #include "node/history/event_cursor.h"
 #include "node/history/locate.h"
-#include "node/history/rollback_plan.h"
+#include "node/history/rollback/rollback_plan.h"
 #include "node/verdicts/evaluate.h"
 
 #include <globalstate/json.h>

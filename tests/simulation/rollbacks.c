@@ -1,7 +1,7 @@
 #include "tests/simulation/rollbacks.h"
 
 #include "node/core/replica.h"
-#include "node/history/rollback_plan.h"
+#include "node/history/rollback/rollback_plan.h"
 #include "node/verdicts/validator.h"
 #include "tests/simulation/homes.h"
 #include "tests/simulation/log_reader.h"

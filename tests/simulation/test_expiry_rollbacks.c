@@ -1,6 +1,7 @@
-/* Rollbacks of announced expiries, and of other events of expired aggregates (node/history/rollback_expiry.h). */
+/* Rollbacks of announced expiries, and of other events of expired aggregates (node/history/rollback/rollback_expiry.h).
+ */
 #include "node/core/state/cells.h"
-#include "node/history/rollback_plan.h"
+#include "node/history/rollback/rollback_plan.h"
 #include "tests/simulation/homes.h"
 #include "tests/simulation/rollbacks.h"
 #include "tests/simulation/sessions.h"

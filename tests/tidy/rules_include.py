@@ -73,7 +73,7 @@ LAYERS = {
         "node/verdicts",
         PURE_LIBC,
         (PUBLIC, "gossip/", "node/core/", "node/script/script.h", "node/verdicts/", "node/store/history.h",
-         "node/history/past.h", "node/history/event_cursor.h", "node/history/locate.h", "node/history/rollback_",
+         "node/history/past.h", "node/history/event_cursor.h", "node/history/locate.h", "node/history/rollback/",
          "node/model/", *PURE_BASE),
     ),
     "node/store": Layer(

@@ -1,5 +1,5 @@
 /* A rollback reports an uncertain result if its search of the log for causality reaches the size limit. */
-#include "node/history/rollback_window.h"
+#include "node/history/rollback/rollback_window.h"
 #include "node/store/store.h"
 #include "tests/support/batches.h"
 

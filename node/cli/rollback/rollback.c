@@ -11,7 +11,7 @@
 #include "node/cli/rollback/rollback_advice.h"
 #include "node/cli/rollback/rollback_trace.h"
 #include "node/cli/sender.h"
-#include "node/history/rollback_consequences.h"
+#include "node/history/rollback/rollback_consequences.h"
 #include "node/model/revocable.h"
 
 #include "gossip/batch.h"

@@ -1,7 +1,7 @@
 #include "node/cli/rollback/rollback_group.h"
 
 #include "node/base/items.h"
-#include "node/history/rollback_plan.h"
+#include "node/history/rollback/rollback_plan.h"
 
 #include <globalstate/json_document.h>
 

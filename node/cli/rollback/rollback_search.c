@@ -4,7 +4,7 @@
 #include "node/base/system/terminal.h"
 #include "node/cli/bulk.h"
 #include "node/cli/command_line.h"
-#include "node/history/rollback_plan.h"
+#include "node/history/rollback/rollback_plan.h"
 #include "node/model/revocable.h"
 
 #include <globalstate/delta.h>

@@ -2,7 +2,7 @@
 
 #include "node/base/items.h"
 #include "node/cli/command_line.h"
-#include "node/history/rollback_consequences.h"
+#include "node/history/rollback/rollback_consequences.h"
 
 #include <globalstate/json_document.h>
 

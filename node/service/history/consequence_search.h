@@ -3,7 +3,7 @@
 #define GS_NODE_SERVICE_HISTORY_CONSEQUENCE_SEARCH_H
 
 #include "node/history/pool.h"
-#include "node/history/rollback_consequences.h"
+#include "node/history/rollback/rollback_consequences.h"
 
 /* For a disk step. With the `pool` that has lent the reader, the search is background work, and renews the reader's
  * transaction. A caller that needs the same transaction afterward passes NULL. Errors are those of gs_consequences_find

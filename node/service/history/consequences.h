@@ -1,8 +1,8 @@
-/* The consequences of a rollback in requests and responses (node/history/rollback_consequences.h). */
+/* The consequences of a rollback in requests and responses (node/history/rollback/rollback_consequences.h). */
 #ifndef GS_NODE_SERVICE_HISTORY_CONSEQUENCES_H
 #define GS_NODE_SERVICE_HISTORY_CONSEQUENCES_H
 
-#include "node/history/rollback_consequences.h"
+#include "node/history/rollback/rollback_consequences.h"
 
 /* Reads the body's members "follow", "keep" and "keepTimers", which may be missing, into `goal` and `arena`. Returns 0,
  * GS_ENOMEM, or GS_EINVAL with a problem. */

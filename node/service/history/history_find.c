@@ -3,7 +3,7 @@
  * Results are in the order in which this region applied them, newest first unless ?order=asc. The search index yields
  * the candidate records, and the cursor is the next event to examine. A page also has a limit on records, so an empty
  * page need not be the last. */
-#include "node/history/rollback_plan.h"
+#include "node/history/rollback/rollback_plan.h"
 #include "node/model/actor.h"
 #include "node/service/handlers.h"
 #include "node/service/history/feed.h"

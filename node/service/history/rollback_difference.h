@@ -4,7 +4,7 @@
 #ifndef GS_NODE_SERVICE_HISTORY_ROLLBACK_DIFFERENCE_H
 #define GS_NODE_SERVICE_HISTORY_ROLLBACK_DIFFERENCE_H
 
-#include "node/history/rollback_plan.h"
+#include "node/history/rollback/rollback_plan.h"
 
 /* Appends the JSON member "differences". Unless `bytes_max` is SIZE_MAX, "differencesOmitted" counts the items that do
  * not fit into that many bytes, or are nested too deeply for gs_json_parse. Returns 0 or an error of the buffer. */

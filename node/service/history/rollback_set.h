@@ -2,7 +2,7 @@
 #ifndef GS_NODE_SERVICE_HISTORY_ROLLBACK_SET_H
 #define GS_NODE_SERVICE_HISTORY_ROLLBACK_SET_H
 
-#include "node/history/rollback_plan.h"
+#include "node/history/rollback/rollback_plan.h"
 
 /* One aggregate of the set. */
 struct gs_rollback_part {

@@ -2,7 +2,7 @@
 #ifndef GS_NODE_SERVICE_ROLLBACK_SHOW_H
 #define GS_NODE_SERVICE_ROLLBACK_SHOW_H
 
-#include "node/history/rollback_plan.h"
+#include "node/history/rollback/rollback_plan.h"
 
 /* Appends the member "ops", the plan's operations on fields, and "timers" if the plan changes any. */
 void gs_rollback_write_ops(const struct gs_rollback_plan *plan, const struct gs_past *past, struct gs_buffer *out);

@@ -3,10 +3,10 @@
  * The search goes through the later events of the affected aggregates in the order of their timestamps. It omits each
  * event that could not have happened, and then includes that event's other aggregates. It reads no other aggregate,
  * writes nothing, and gives the same result after some or all of the events have been canceled. */
-#ifndef GS_NODE_HISTORY_ROLLBACK_CONSEQUENCES_H
-#define GS_NODE_HISTORY_ROLLBACK_CONSEQUENCES_H
+#ifndef GS_NODE_HISTORY_ROLLBACK_ROLLBACK_CONSEQUENCES_H
+#define GS_NODE_HISTORY_ROLLBACK_ROLLBACK_CONSEQUENCES_H
 
-#include "node/history/rollback_plan.h"
+#include "node/history/rollback/rollback_plan.h"
 
 enum {
     GS_CONSEQUENCES_NAMED_MAX = 150000,

@@ -1,5 +1,5 @@
 /* Finds the reasons for which a rollback cannot be written, and the rules that it would break. */
-#include "node/history/rollback_plan.h"
+#include "node/history/rollback/rollback_plan.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/rights.h>

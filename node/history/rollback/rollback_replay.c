@@ -1,4 +1,4 @@
-#include "node/history/rollback_replay.h"
+#include "node/history/rollback/rollback_replay.h"
 
 #include "node/core/timers/timers.h"
 

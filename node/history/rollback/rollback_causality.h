@@ -2,8 +2,8 @@
  *
  * A batch lists only the dependencies that changed since its writer's previous batch, so the writer's batches are
  * searched. Results are cached for each pair of origins, and cost least for events in ascending order. */
-#ifndef GS_NODE_HISTORY_ROLLBACK_CAUSALITY_H
-#define GS_NODE_HISTORY_ROLLBACK_CAUSALITY_H
+#ifndef GS_NODE_HISTORY_ROLLBACK_ROLLBACK_CAUSALITY_H
+#define GS_NODE_HISTORY_ROLLBACK_ROLLBACK_CAUSALITY_H
 
 #include "node/history/past.h"
 

@@ -1,4 +1,4 @@
-#include "node/history/rollback_expiry.h"
+#include "node/history/rollback/rollback_expiry.h"
 
 #include "node/model/deletion.h"
 #include "node/model/event_types.h"

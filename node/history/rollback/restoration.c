@@ -1,6 +1,6 @@
-#include "node/history/restoration.h"
+#include "node/history/rollback/restoration.h"
 
-#include "node/history/rollback_expiry.h"
+#include "node/history/rollback/rollback_expiry.h"
 
 #include <globalstate/expiry.h>
 

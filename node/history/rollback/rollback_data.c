@@ -1,5 +1,5 @@
 /* Reads and writes the `data` of a rollback event. */
-#include "node/history/rollback_plan.h"
+#include "node/history/rollback/rollback_plan.h"
 
 #include <globalstate/json.h>
 

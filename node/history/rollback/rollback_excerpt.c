@@ -1,4 +1,4 @@
-#include "node/history/rollback_excerpt.h"
+#include "node/history/rollback/rollback_excerpt.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/fields.h>

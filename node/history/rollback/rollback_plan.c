@@ -1,7 +1,7 @@
 #include "node/history/index_check.h"
 #include "node/history/locate.h"
-#include "node/history/restoration.h"
-#include "node/history/rollback_expiry.h"
+#include "node/history/rollback/restoration.h"
+#include "node/history/rollback/rollback_expiry.h"
 #include "node/model/op_properties.h"
 #include "node/store/erased.h"
 

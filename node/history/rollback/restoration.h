@@ -1,9 +1,9 @@
 /* The expiry time in the plans of the automatic restoration (node/verdicts/postponement.h), which is the only rollback
  * that sets one. Both functions return 0 or GS_ENOMEM. */
-#ifndef GS_NODE_HISTORY_RESTORATION_H
-#define GS_NODE_HISTORY_RESTORATION_H
+#ifndef GS_NODE_HISTORY_ROLLBACK_RESTORATION_H
+#define GS_NODE_HISTORY_ROLLBACK_RESTORATION_H
 
-#include "node/history/rollback_window.h"
+#include "node/history/rollback/rollback_window.h"
 
 /* Adds the target's expiry time to the plan, or empties the plan if the target would not exist at `alive_at_ms`. */
 int gs_restoration_add_expiry(uint64_t alive_at_ms, struct gs_rollback_plan *plan);

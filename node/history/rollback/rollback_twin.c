@@ -1,6 +1,6 @@
 /* Decides which events of a window are canceled, and passes the window to a twin. */
 #include "node/history/past_schema.h"
-#include "node/history/rollback_expiry.h"
+#include "node/history/rollback/rollback_expiry.h"
 #include "node/model/commands/write.h"
 
 #include <globalstate/traits.h>

@@ -1,4 +1,4 @@
-#include "node/history/rollback_window.h"
+#include "node/history/rollback/rollback_window.h"
 
 #include "node/base/items.h"
 #include "node/history/locate.h"

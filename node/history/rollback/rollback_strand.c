@@ -1,4 +1,4 @@
-#include "node/history/rollback_strand.h"
+#include "node/history/rollback/rollback_strand.h"
 
 #include "node/base/assertion.h"
 #include "node/core/timers/timers.h"

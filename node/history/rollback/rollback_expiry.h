@@ -8,10 +8,10 @@
  * the deletion. The core validates that plan, deletes the aggregate, and reports a version conflict, so that the next
  * plan cancels a real deletion. Any other plan has no operations. If a renewal then revives the aggregate, it was
  * concurrent with the rollback, and a repair follows (node/verdicts/repair.h). */
-#ifndef GS_NODE_HISTORY_ROLLBACK_EXPIRY_H
-#define GS_NODE_HISTORY_ROLLBACK_EXPIRY_H
+#ifndef GS_NODE_HISTORY_ROLLBACK_ROLLBACK_EXPIRY_H
+#define GS_NODE_HISTORY_ROLLBACK_ROLLBACK_EXPIRY_H
 
-#include "node/history/rollback_window.h"
+#include "node/history/rollback/rollback_window.h"
 
 struct gs_expiry_effect {
     bool is_hidden;     /* the aggregate is announced as expired, and `window->now` is a prediction */

@@ -2,8 +2,8 @@
  *
  * Events are never removed from the log. A rollback is a new event that names the events that it cancels. Its
  * operations lead to the state that the history gives without all canceled events (rollback_window.h). */
-#ifndef GS_NODE_HISTORY_ROLLBACK_PLAN_H
-#define GS_NODE_HISTORY_ROLLBACK_PLAN_H
+#ifndef GS_NODE_HISTORY_ROLLBACK_ROLLBACK_PLAN_H
+#define GS_NODE_HISTORY_ROLLBACK_ROLLBACK_PLAN_H
 
 #include "node/history/past.h"
 

@@ -1,9 +1,9 @@
-#include "node/history/rollback_consequences.h"
+#include "node/history/rollback/rollback_consequences.h"
 
 #include "node/core/timers/timers.h"
 #include "node/history/locate.h"
 #include "node/history/past_schema.h"
-#include "node/history/rollback_strand.h"
+#include "node/history/rollback/rollback_strand.h"
 #include "node/model/actor.h"
 #include "node/model/revocable.h"
 

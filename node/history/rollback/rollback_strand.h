@@ -3,11 +3,11 @@
  * A replay holds several copies of a state, which is too much for thousands of players at once. So the search can run a
  * strand to its end with the roles that it expects, and then suspend it. A suspended strand has no replay, and answers
  * from the recorded steps. If an event gets another role than expected, the strand is replayed again. */
-#ifndef GS_NODE_HISTORY_ROLLBACK_STRAND_H
-#define GS_NODE_HISTORY_ROLLBACK_STRAND_H
+#ifndef GS_NODE_HISTORY_ROLLBACK_ROLLBACK_STRAND_H
+#define GS_NODE_HISTORY_ROLLBACK_ROLLBACK_STRAND_H
 
-#include "node/history/rollback_consequences.h"
-#include "node/history/rollback_replay.h"
+#include "node/history/rollback/rollback_consequences.h"
+#include "node/history/rollback/rollback_replay.h"
 
 /* The place of an event in the order of timestamps. */
 struct gs_moment {

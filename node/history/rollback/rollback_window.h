@@ -5,12 +5,12 @@
  * every event that is concurrent with one of these or with a later one.
  *
  * A rollback whose events are not all available counts as an ordinary write, and its events stay in the twin. */
-#ifndef GS_NODE_HISTORY_ROLLBACK_WINDOW_H
-#define GS_NODE_HISTORY_ROLLBACK_WINDOW_H
+#ifndef GS_NODE_HISTORY_ROLLBACK_ROLLBACK_WINDOW_H
+#define GS_NODE_HISTORY_ROLLBACK_ROLLBACK_WINDOW_H
 
 #include "node/history/event_cursor.h"
-#include "node/history/rollback_causality.h"
-#include "node/history/rollback_plan.h"
+#include "node/history/rollback/rollback_causality.h"
+#include "node/history/rollback/rollback_plan.h"
 
 struct gs_window_event {
     struct gs_cancelled shown;

@@ -1,4 +1,4 @@
-#include "node/history/rollback_causality.h"
+#include "node/history/rollback/rollback_causality.h"
 
 #include "node/history/locate.h"
 

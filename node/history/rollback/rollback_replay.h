@@ -3,10 +3,10 @@
  *
  * Events that an unrelated rollback has canceled are missing on both sides. An affected event that is canceled already
  * counts as if it were not, so an interrupted rollback finds the same dependent events again. */
-#ifndef GS_NODE_HISTORY_ROLLBACK_REPLAY_H
-#define GS_NODE_HISTORY_ROLLBACK_REPLAY_H
+#ifndef GS_NODE_HISTORY_ROLLBACK_ROLLBACK_REPLAY_H
+#define GS_NODE_HISTORY_ROLLBACK_ROLLBACK_REPLAY_H
 
-#include "node/history/rollback_excerpt.h"
+#include "node/history/rollback/rollback_excerpt.h"
 
 enum gs_role {
     GS_ROLE_NONE,
