@@ -381,6 +381,12 @@ class OldRights(unittest.TestCase):
         eu, us = self.lose_the_disk(REGIONS)
         wait_for("the deletion", lambda: b"gs.expiry.deleted" in eu.call("GET", "/events/purse/expired").body)
         us.stop()
+        # The second event leaves the purse hidden, so the rehearsal of the batch must already reject the third one.
+        events = [{"eventType": "played", **change(name, one)} for name, one in (
+            ("hello/half", BID), ("purse/expired", op("require", "", exists=False)),
+            ("purse/expired", op("require", "/gold", min=1)))]
+        self.assertEqual(eu.call("POST", "/events", {"atomic": True, "events": events}, {"Wait": "0"}).status, 422)
+        self.assertEqual(eu.call("GET", "/state/hello/half").status, 404)
         us.extra["GS_CLOSE_AFTER"] = "200"
         self.restart_and_take_a_snapshot()
 
