@@ -124,8 +124,8 @@ class Game:
     def check_preview(self, history, step, preview):
         items = (step.read[REAL], *self.read(step.region, [history], REAL))
         self.counts["previews"] += 1
-        try:
-            law_differences.check(preview["aggregates"][0]["differences"],
+        try:  # If all events are already canceled, the preview has no aggregate, and the state must not change.
+            law_differences.check([item for each in preview["aggregates"] for item in each["differences"]],
                                   *(item["state"] if item else {} for item in items))
         except (Difference, LookupError, ValueError) as error:
             history.faults.append(f"in slot {step.slot}, the preview {preview} is wrong: {error!r}")
@@ -133,7 +133,7 @@ class Game:
     def roll_back(self, history, step):
         seen = history.seen_by(step)
         is_shared = "events" in step.request and history.rng.random() < 0.2 and not self.is_outdated
-        is_previewed = self.checks_previews and is_shared
+        is_previewed = self.checks_previews and "events" in step.request
         preview = is_previewed and self.call(step.region, "POST", "/rollback?dryRun=true&consequences=false",
                                              step.request).json
         answer = self.call(step.region, "POST", history.path(REAL) * (not is_shared) + "/rollback", step.request)

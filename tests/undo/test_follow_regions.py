@@ -22,11 +22,12 @@ from command import PATIENCE, follow
 from economy import Economy, Feed, count_dependents, expect, list_timers
 from support.cluster import REGIONS, Cluster, wait_replicated
 from support.players import player, succeed
+from support.postgres import Postgres
 from support.run_seed import SEED
 from support.shard_cluster import ShardCluster, id_in
 from support.waits import wait_for, wait_for_progress
 
-VARIANTS = ("plain", "shards", "retention")
+VARIANTS = ("plain", "shards", "retention", "postgres")
 DISTURBANCES = ("SIGKILL", "play", "erasure", "SIGINT", "none")
 REQUIRED = ("dependent events", "interruptions that left events", "commands during play",
             "events that an erasure keeps")
@@ -275,7 +276,11 @@ def play_variant(program, variant, seed, numbers, counts):
             sites = [Site(cluster, shard) for shard, cluster in enumerate(sharded.shards)]
             ports = {region: router.port for region, router in sharded.routers.items()}
         else:
-            sites = [Site(stack.enter_context(Cluster(program, **SETTINGS)))]
+            server = stack.enter_context(Postgres()) if variant == "postgres" else None
+            sites = [Site(stack.enter_context(Cluster(program, start=False, **SETTINGS)))]
+            for node in sites[0].cluster if server else ():
+                node.extra["DATABASE_URL"] = server.create(node.region)
+            sites[0].cluster.start()
             ports = {node.region: node.http_port for node in sites[0].cluster}
         for site in sites:
             site.cluster.wait_linked()
