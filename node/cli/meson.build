@@ -112,6 +112,7 @@ globalstate_exe = executable(
     'rollback/rollback.c',
     'rollback/rollback_advice.c',
     'rollback/rollback_consequence_report.c',
+    'rollback/rollback_erasures.c',
     'rollback/rollback_group.c',
     'rollback/rollback_places.c',
     'rollback/rollback_report.c',

@@ -94,10 +94,12 @@ class Report(unittest.TestCase):
         self.assertEqual(len(whole["uncertain"]), len(cut["uncertain"]) + cut["uncertainOmitted"])
 
     def test_a_refunded_match_is_named(self) -> None:
-        self.write(self.name, eve=[increment("/gold", 1000)], bob=[assign("/robbed", True)])
+        theft = self.write(self.name, eve=[increment("/gold", 1000)], bob=[assign("/robbed", True)])
         self.write(self.name, eve=[increment("/gold", -990)])
         self.write(self.name, eve=[increment("/xp", -1)])
         self.post(f"/state/{self.name}/bob/erase", {"reason": "requested"})
+        self.assertIn("its gain would be refunded", self.command("--yes", "--subject", theft["actor"], status=1))
+        self.assertEqual(self.states("eve"), [{"gold": 10, "xp": -1}])
         for mode in ("--dry-run", "--yes"):
             output = self.command(mode, "--follow", status=1)
             self.assertEqual(output.count("\nrefund: "), 1, output)
@@ -132,12 +134,24 @@ class Report(unittest.TestCase):
         self.command("--yes", "--subject", "player:eve")
         self.assertEqual(self.states("a"), [{"dan": 1}])
 
-    def test_an_erasure_that_hides_a_theft_is_named(self) -> None:
-        theft = self.event(self.name, eve=[increment("/gold", 9)], bob=[increment("/gems", -9)])
-        since = self.post("/events", {**theft, "metadata": {"player": player_id("eve")}})["timestamp"]
-        self.assertNotIn("was erased", self.command("--dry-run", "--subject", "player:eve", since=since))
+    def write_for(self, name: str, **ops: Any) -> Any:
+        return self.post("/events", {**self.event(self.name, **ops), "metadata": {"player": player_id(name)}})
+
+    def test_an_erased_victim_causes_no_refund(self) -> None:
+        self.write("joined", eve=[increment("/gold", 5)], dan=[increment("/gold", 5)])
+        theft = self.write_for("eve", eve=[increment("/gold", 1000)], bob=[increment("/gems", -1000)])
+        for _ in range(30):  # The theft is not on the first page of the history.
+            self.write_for("eve", eve=[increment("/gold", -33)])
+        self.write_for("dan", dan=[increment("/gold", 1)])
+        self.assertNotIn("erased:", self.command("--dry-run", "--subject", "player:eve"))
         self.post(f"/state/{self.name}/bob/erase", {"reason": "a request"})
-        self.assertIn("An aggregate was erased at", self.command("--dry-run", "--subject", "player:eve", since=since))
+        for mode in (["--dry-run"], ["--yes"], ["--yes", "--follow", "--until", "9999-12-31T23:59:59Z"]):
+            self.assertIn(f"erased: {theft['eventId']} stays in effect on {self.name}/eve",
+                          self.command(*mode, "--subject", "player:eve", status=1))
+        self.assertIn("An aggregate was erased", self.command("--yes", "--subject", "player:dan"))
+        self.assertEqual(self.states("eve", "dan"), [{"gold": 15}, {"gold": 5}])
+        self.command("--yes", "--subject", "player:eve", "--despite-erasures")
+        self.assertEqual(self.states("eve"), [{"gold": 1005}])
 
     def test_options_of_the_search(self) -> None:
         self.write(self.name, a=[assign("/axe", 1), assign("/bow", 1)])

@@ -9,6 +9,7 @@
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/cli/rollback/rollback_advice.h"
+#include "node/cli/rollback/rollback_erasures.h"
 #include "node/cli/rollback/rollback_trace.h"
 #include "node/cli/sender.h"
 #include "node/history/rollback/rollback_consequences.h"
@@ -31,7 +32,7 @@ struct command {
     struct gs_rollback_options options;
     uint64_t connections;
     const char *token_file;
-    bool is_dry_run, is_confirmed, wants_json;
+    bool is_dry_run, is_confirmed, wants_json, accepts_erasures;
     struct gs_buffer json;
     struct gs_found_events found;
     bool has_failures;
@@ -101,19 +102,6 @@ static struct gs_event_group *prepare_round(struct command *command, struct gs_r
     return groups;
 }
 
-/* Returns an amount that `event` took from a counter which `cause` had raised, or NULL. */
-static const struct gs_found_amount *find_spent(const struct gs_found_event *event,
-                                                const struct gs_found_event *cause) {
-    for (const struct gs_found_amount *spent = event->amounts; spent != NULL; spent = spent->next) {
-        for (const struct gs_found_amount *gain = cause->amounts; spent->by < 0 && gain != NULL; gain = gain->next) {
-            if (gain->by > 0 && gain->aggregate == spent->aggregate && gs_slice_compare(gain->path, spent->path) == 0) {
-                return spent;
-            }
-        }
-    }
-    return NULL;
-}
-
 /* Names the canceled events that came after one which stays in effect, on an aggregate that may connect the two. The
  * node does not say whether a match depends on another one, so their amounts are compared. */
 static void report_refunds(const struct gs_found_shard *shard, struct gs_rollback_run *run) {
@@ -134,7 +122,7 @@ static void report_refunds(const struct gs_found_shard *shard, struct gs_rollbac
         const struct gs_found_event *event = event_at(shard, i);
         for (uint32_t j = 0; event->is_done && j < event->count; j++) {
             const struct gs_found_event *cause = event->aggregates[j]->blocked;
-            const struct gs_found_amount *spent = cause != NULL ? find_spent(event, cause) : NULL;
+            const struct gs_found_amount *spent = cause != NULL ? gs_found_spent(event, cause) : NULL;
             if (cause != NULL && cause->ms <= event->ms &&
                 (spent != NULL || (event->aggregates[j]->is_binding && !run->is_dry_run))) {
                 gs_rollback_report_add_refund(&run->report, event, cause, spent);
@@ -266,14 +254,23 @@ static int roll_back(struct command *command) {
     }
     if (shards->failed != gs_shards_selected(shards)) {
         print_matches(command);
-        gs_rollback_warn_of_erasures(shards, &command->filter);
     }
+    const bool is_refused = command->filter.subject != NULL &&
+                            !gs_rollback_check_erasures(shards, &command->filter, &command->found) &&
+                            !command->accepts_erasures;
     gs_json_uint(&command->json, "matches", command->found.count);
     if (command->found.count == 0 && shards->failed == 0) {
         gs_rollback_suggest_filter(shards, &command->filter);
         gs_rollback_report_write_json(&(struct gs_rollback_report){0}, &command->json);
     }
+    command->is_dry_run |= is_refused;
     status = command->found.count > 0 ? cancel_found(command) : 0;
+    if (is_refused) {
+        status =
+            gs_cli_fail("rollback", "nothing was changed, because the subject could keep a gain from an event that an "
+                                    "erasure has made permanent; check the events marked \"erased:\" and the preview, "
+                                    "and then add --despite-erasures");
+    }
     if (command->found.is_incomplete) {
         status = gs_cli_fail("rollback", "the search may have missed events, as reported above");
     }
@@ -370,6 +367,7 @@ int gs_cli_rollback(int argc, char **argv) {
         {"keep-timers", NULL, 1, 0, "neither remove nor restore timers, so that a canceled run is not repeated"},
         {"no-consequences", NULL, 1, 0, "skip the search for dependent events and other consequences"},
         {"take-back", &command.filter.taken_back, 1, 0, "cancel the period's rollbacks that have this reason"},
+        {"despite-erasures", NULL, 1, 0, "with --subject, proceed although an erasure may leave the subject a gain"},
         {"json", NULL, 1, 0, "print JSON"},
         {"url", &command.shards.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         {"token-file", &command.token_file, 1, 0,
@@ -395,6 +393,7 @@ int gs_cli_rollback(int argc, char **argv) {
     command.is_dry_run = gs_option_is_given(options, "dry-run");
     command.is_confirmed = gs_option_is_given(options, "yes");
     command.wants_json = gs_option_is_given(options, "json");
+    command.accepts_erasures = gs_option_is_given(options, "despite-erasures");
     command.options.skips_search = gs_option_is_given(options, "no-consequences");
     command.options.follows = gs_option_is_given(options, "follow");
     command.options.kept_types = kept_types;

@@ -2,7 +2,6 @@
 
 #include "node/base/items.h"
 #include "node/base/system/terminal.h"
-#include "node/model/erasure.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -92,17 +91,6 @@ void gs_rollback_suggest_filter(struct gs_shards *shards, const struct gs_event_
     } else {
         gs_print("The period has no %s. Check --since, --until and --url.\n",
                  reason.wanted != NULL ? "rollback with a reason" : "event of a client");
-    }
-}
-
-void gs_rollback_warn_of_erasures(struct gs_shards *shards, const struct gs_event_filter *filter) {
-    struct sample newest = {.member = "timestamp", .wanted = ""};
-    const struct gs_event_filter erasures = {
-        .since_ms = filter->since_ms, .until_ms = UINT64_MAX, .event_type = GS_ERASE_EVENT_TYPE};
-    if (filter->subject != NULL && take_sample(shards, &erasures, &newest)) {
-        gs_print("An aggregate was erased at %s. --subject misses what a server wrote for the player if that also "
-                 "changed an erased aggregate, so check that the player keeps no gain from it.\n",
-                 newest.best);
     }
 }
 

@@ -8,8 +8,6 @@
 int gs_rollback_resemblance(struct gs_slice a, struct gs_slice b);
 /* Prints the likely alternative to a filter that has matched nothing. */
 void gs_rollback_suggest_filter(struct gs_shards *shards, const struct gs_event_filter *filter);
-/* Prints a warning if an erasure may have hidden events from the filter's subject. */
-void gs_rollback_warn_of_erasures(struct gs_shards *shards, const struct gs_event_filter *filter);
 /* Appends the beginning of the shell command that cancels the rollbacks with `reason` which came after each shard's
  * `last_rollback`. Returns false if it cannot find them, and has written START for their time. */
 bool gs_rollback_write_take_back(struct gs_shards *shards, const struct gs_found_events *found, const char *reason,

@@ -9,6 +9,7 @@
 
 #include <globalstate/delta.h>
 #include <globalstate/hlc.h>
+#include <globalstate/json_document.h>
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -123,6 +124,17 @@ static bool add_amounts(struct gs_arena *arena, struct gs_slice change, const st
     return true;
 }
 
+const struct gs_found_amount *gs_found_spent(const struct gs_found_event *event, const struct gs_found_event *cause) {
+    for (const struct gs_found_amount *spent = event->amounts; spent != NULL; spent = spent->next) {
+        for (const struct gs_found_amount *gain = cause->amounts; spent->by < 0 && gain != NULL; gain = gain->next) {
+            if (gain->by > 0 && gain->aggregate == spent->aggregate && gs_slice_compare(gain->path, spent->path) == 0) {
+                return spent;
+            }
+        }
+    }
+    return NULL;
+}
+
 int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs_slice shown,
                  struct gs_event_group *list, struct gs_problem *problem) {
     struct gs_table *table = &found->shards[shard.index].aggregates;
@@ -160,7 +172,9 @@ int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs
             return GS_ENOMEM;
         }
         event->aggregates[event->count++] = aggregate;
-        has_effect = has_effect || !gs_item_is_true(gs_map_get(change, "erased"));
+        aggregate->is_erased = gs_item_is_true(gs_map_get(change, "erased"));
+        event->has_erased_side |= aggregate->is_erased;
+        has_effect |= !aggregate->is_erased;
     }
     found->newest_ms = ms > found->newest_ms ? ms : found->newest_ms;
     return has_effect ? append(&found->arena, list, event) : 0;
@@ -175,15 +189,29 @@ static void write_parameter(const char *name, struct gs_slice value, struct gs_b
     }
 }
 
+/* The history of an aggregate would take a number for a version. */
+static void write_time(const char *name, uint64_t ms, struct gs_buffer *path) {
+    struct gs_buffer quoted = {0};
+    gs_json_time(&quoted, NULL, ms);
+    if (quoted.failed == 0) {
+        write_parameter(name, gs_slice_make(quoted.bytes + 1, quoted.length - 2), path);
+    } else {
+        path->failed = quoted.failed;
+    }
+    gs_buffer_close(&quoted);
+}
+
 static int fetch_page(struct search *search, struct gs_slice cursor) {
     const struct gs_event_filter *filter = search->filter;
     struct gs_buffer path = {0};
-    gs_buffer_printf(&path, "/history?order=desc&limit=%d", cursor.length > 0 ? PAGE : FIRST_PAGE);
+    gs_buffer_text(&path, filter->aggregate.length > 0 ? "/events/" : "/history");
+    gs_buffer_append(&path, filter->aggregate.bytes, filter->aggregate.length);
+    gs_buffer_printf(&path, "?order=desc&limit=%d", cursor.length > 0 ? PAGE : FIRST_PAGE);
     if (filter->since_ms != 0) {
-        gs_buffer_printf(&path, "&from=%" PRIu64, filter->since_ms);
+        write_time("from", filter->since_ms, &path);
     }
     if (filter->until_ms != UINT64_MAX) {
-        gs_buffer_printf(&path, "&to=%" PRIu64, filter->until_ms);
+        write_time("to", filter->until_ms, &path);
     }
     const char *type = filter->taken_back != NULL ? GS_ROLLBACK_EVENT_TYPE : filter->event_type;
     write_parameter("eventType", gs_characters_of(type != NULL ? type : ""), &path);

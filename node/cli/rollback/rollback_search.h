@@ -10,7 +10,8 @@ struct gs_event_filter {
     const char *event_type, *actor, *subject; /* NULL matches any */
     /* Selects the rollbacks with this reason, or all if it is empty. NULL selects the events of clients. */
     const char *taken_back;
-    const char *after; /* the id of an event of the selected type, at which the search ends; may be NULL */
+    struct gs_slice aggregate; /* "type/id", or empty for all; it excludes `subject` */
+    const char *after;         /* the id of an event of the selected type, at which the search ends; may be NULL */
 };
 
 struct gs_found_aggregate {
@@ -19,6 +20,7 @@ struct gs_found_aggregate {
     struct gs_event_group *group;      /* only in a root */
     uint32_t cluster;                  /* only in a root; 0 until it is known */
     uint32_t event_count;
+    bool is_erased;
     bool is_binding;          /* an event depends on another one here, or an obstacle was found here (gs_found_hold) */
     struct gs_slice obstacle; /* its detail, which is borrowed until gs_found_hold clears it */
     const struct gs_found_event *blocked; /* an event that stays in effect here, or in this root's tree */
@@ -42,6 +44,7 @@ struct gs_found_event {
     uint32_t number;   /* from 1, newest first */
     uint32_t cluster;  /* the least `number` in its cluster */
     bool is_timer_run; /* it depends on the event that set its timer */
+    bool has_erased_side;
     uint32_t count;
     struct gs_found_aggregate **aggregates;
     const struct gs_found_amount *amounts; /* known only for a match */
@@ -101,6 +104,8 @@ int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs
                  struct gs_event_group *list, struct gs_problem *problem);
 /* Returns the aggregate that an item of a parsed response names, or NULL if no found event has changed it. */
 struct gs_found_aggregate *gs_found_lookup(const struct gs_found_shard *shard, struct gs_slice item);
+/* Returns an amount that `event` took from a counter which `cause` had raised, or NULL. */
+const struct gs_found_amount *gs_found_spent(const struct gs_found_event *event, const struct gs_found_event *cause);
 /* Lists the matches and dependent events that are not done, newest first. Returns 0 or GS_ENOMEM. */
 int gs_found_list_pending(struct gs_found_events *found, struct gs_shard shard, struct gs_event_group *all);
 /* Holds back the events on the aggregates that have an `obstacle`, and all that are connected to a held event through
