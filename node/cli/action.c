@@ -6,9 +6,11 @@
 #include "node/cli/action_each.h"
 #include "node/cli/backend/schema_location.h"
 #include "node/cli/command_line.h"
+#include "node/cli/connection.h"
 #include "node/cli/options.h"
-#include "node/cli/regions.h"
+#include "node/cli/request.h"
 #include "node/cli/shards.h"
+#include "node/cli/show.h"
 #include "node/runtime/gateway/controls.h"
 
 #include <string.h>
@@ -21,32 +23,22 @@ struct call {
     bool is_dry_run;
 };
 
-static void copy_member(const struct gs_buffer *document, const char *name, char ret_text[TEXT_SIZE]) {
-    const struct gs_slice text = gs_map_text(gs_contents_of(document), name);
-    (void)snprintf(ret_text, TEXT_SIZE, "%.*s", (int)text.length, text.length > 0 ? (const char *)text.bytes : "");
-}
-
-static int report_problem(const struct call *call, const struct gs_http_answer *answer) {
+static int report_problem(const struct call *call, struct gs_cli_client *client) {
     const struct gs_schema_file file = {.kind = GS_FILE_ACTION, .name = call->name};
     struct gs_lua_location location;
-    struct gs_buffer document = {0};
     char reason[TEXT_SIZE];
     char field[TEXT_SIZE];
     char detail[TEXT_SIZE];
-    if (answer->body.length > 0 &&
-        gs_json_parse((const char *)answer->body.bytes, answer->body.length, DEPTH_MAX, &document, NULL) != 0) {
-        document.length = 0;
-    }
-    const struct gs_slice output = gs_map_text(gs_contents_of(&document), "output");
+    const struct gs_slice output = gs_map_text(client->json, "output");
     for (size_t i = 0; i < output.length; i++) { /* the tab between the values of `print` would be escaped */
-        document.bytes[(size_t)(output.bytes - document.bytes) + i] = output.bytes[i] == '\t' ? ' ' : output.bytes[i];
+        client->value.bytes[(size_t)(output.bytes - client->value.bytes) + i] =
+            output.bytes[i] == '\t' ? ' ' : output.bytes[i];
     }
     gs_print_lines(stderr, output);
-    gs_print_lines(stderr, gs_map_text(gs_contents_of(&document), "traceback"));
-    copy_member(&document, "reason", reason);
-    copy_member(&document, "field", field);
-    copy_member(&document, "detail", detail);
-    gs_buffer_close(&document);
+    gs_print_lines(stderr, gs_map_text(client->json, "traceback"));
+    gs_show_text(client->json, "reason", reason, sizeof reason);
+    gs_show_text(client->json, "field", field, sizeof field);
+    gs_show_text(client->json, "detail", detail, sizeof detail);
     if (reason[0] != '\0') {
         const char *note = strstr(detail, GS_RELOAD_NOTE);
         return gs_cli_fail("action", "%s was rejected: %s%s", call->name, reason, note != NULL ? note : "");
@@ -56,37 +48,33 @@ static int report_problem(const struct call *call, const struct gs_http_answer *
         return gs_cli_fail("action", "%s:%lu: %s%s", location.path, location.line, location.message,
                            may_need_player ? "; ctx.player is nil without --player" : "");
     }
-    if (answer->status == 422 && strcmp(field, "/source") == 0) {
+    if (client->answer.status == 422 && strcmp(field, "/source") == 0) {
         return gs_cli_fail("action", "actions/%s.lua: %s", call->name, detail);
     }
-    gs_http_answer_refusal(answer, detail, sizeof detail);
+    gs_http_answer_refusal(&client->answer, detail, sizeof detail);
     return gs_cli_fail("action", "%s%s%s: %s", call->name, field[0] != '\0' ? ", " : "", field, detail);
 }
 
 static int send_call(const struct call *call, const struct gs_shards *shards) {
-    struct gs_http_client *client = gs_http_client_new(shards->url, shards->token);
-    struct gs_http_answer answer = {0};
-    struct gs_problem problem = {0};
-    char path[TEXT_SIZE];
+    struct gs_cli_client client = {.shards = shards};
+    struct gs_buffer args = {0};
+    struct gs_buffer *text = &client.answer.body;
     const bool has_player = call->player.id[0] != '\0';
-    (void)snprintf(path, sizeof path, "/actions/%s%s%s%s", call->name, has_player ? "?player=" : "", call->player.id,
-                   !call->is_dry_run ? ""
-                   : has_player      ? "&dryRun=true"
-                                     : "?dryRun=true");
-    gs_http_client_name_shard(client, shards->current);
+    const char *dry_run = has_player ? "&dryRun=true" : "?dryRun=true";
     int status = 0;
-    if (client == NULL) {
-        status = gs_cli_fail("action", "out of memory");
-    } else if (gs_http_client_call(client, "POST", path, gs_characters_of(call->args), NULL, &answer, &problem) != 0) {
-        status = gs_cli_fail("action", "%s%s", problem.detail, call->is_dry_run ? "" : "; the action may have run");
-    } else if (answer.status / 100 != 2) {
-        status = report_problem(call, &answer);
+    gs_buffer_text(&args, call->args);
+    if (gs_cli_send(&client, "POST", &args, "/actions/%s%s%s%s", call->name, has_player ? "?player=" : "",
+                    call->player.id, call->is_dry_run ? dry_run : "") == 0) {
+        status =
+            gs_cli_fail("action", "%s%s", client.problem.detail, call->is_dry_run ? "" : "; the action may have run");
+    } else if (client.answer.status / 100 != 2) {
+        status = report_problem(call, &client);
     } else {
-        answer.body.length -= answer.body.length > 0 && answer.body.bytes[answer.body.length - 1] == '\n' ? 1 : 0;
-        gs_cli_print_line(stdout, &answer.body);
+        text->length -= text->length > 0 && text->bytes[text->length - 1] == '\n' ? 1 : 0;
+        gs_cli_print_line(stdout, text);
     }
-    gs_buffer_close(&answer.body);
-    gs_http_client_free(client);
+    gs_buffer_close(&args);
+    gs_cli_client_close(&client);
     return status;
 }
 
@@ -116,48 +104,40 @@ static int check_each(const struct gs_each_options *each, bool has_player) {
 }
 
 int gs_cli_action(int argc, char **argv) {
-    struct gs_shards shards = {.command = "action", .url = "http://127.0.0.1:8087"};
-    const char *token_file = NULL;
+    struct gs_shards shards = {.command = "action"};
     const char *player = NULL;
     const char *words[3] = {"", "", "{}"};
-    uint32_t count = 0;
     struct gs_each_options each = {0};
     struct gs_option options[] = {
-        {"dry-run", NULL, 1, 0, "print the event that the call would write, and write nothing"},
-        {"player", &player, 1, 0, "call the action for this player: a player id, or a token's sub claim"},
-        {"each", &each.type, 1, 0, "call it for each aggregate of this type, as args.id; also needs sync:read"},
-        {"run", &each.run, 1, 0, "with --each: the run's name, under which it continues and repeats no call"},
-        {"skip-rules", NULL, 1, 0, "with --each: skip transitions, maxGain and the check (needs the scope admin)"},
-        {"url", &shards.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
-        {"token-file", &token_file, 1, 0, "file containing a JWT with scopes events:write and state:read"},
-        {"shard", &shards.option, 1, 0, "with shards: the shard to use (default: that of --player; all for --each)"},
-        {NULL, NULL, 0, 0, NULL},
+        {"dry-run", "print the event that the call would write, and write nothing", .flag = &each.is_dry_run},
+        {"player", "call the action for this player: a player id, or a token's sub claim", .value = &player},
+        {"each", "call it for each aggregate of this type, as args.id; also needs sync:read", .value = &each.type},
+        {"run", "with --each: the run's name, under which it continues and repeats no call", .value = &each.run},
+        {"skip-rules", "with --each: skip transitions, maxGain and the check (needs the scope admin)",
+         .flag = &each.skips_rules},
+        gs_option_url(&shards, GS_URL_HELP),
+        gs_option_token_file(&shards, GS_TOKEN_HELP " with scopes events:write and state:read"),
+        gs_option_shard(&shards, "with shards: the shard to use (default: that of --player; all for --each)"),
+        {0},
     };
-    const int parsed = gs_options_parse("action",
-                                        "run NAME [ARGS] [--player PLAYER | --each TYPE [--run NAME]] [--dry-run] "
-                                        "[--url URL] [--token-file FILE] [--shard I]",
-                                        argc, argv, options, words, 3, &count);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
+    gs_options_parse("action",
+                     "run NAME [ARGS] [--player PLAYER | --each TYPE [--run NAME]] [--dry-run] "
+                     "[--url URL] [--token-file FILE] [--shard I]",
+                     argc, argv, options, words, 3);
     if (strcmp(words[0], "run") != 0 || !gs_id_valid(gs_characters_of(words[1]))) {
         return gs_cli_usage("action", "specify run and an action's name: globalstate action run buy '{\"count\":1}'");
     }
     if (player != NULL && player[0] == '\0') {
         return gs_cli_usage("action", "--player must not be empty");
     }
-    struct call call = {.name = words[1], .args = words[2], .is_dry_run = options[0].count > 0};
-    struct gs_buffer token = {0};
+    struct call call = {.name = words[1], .args = words[2], .is_dry_run = each.is_dry_run};
     call.player = player != NULL ? gs_player_from_name(gs_characters_of(player)) : call.player;
     struct gs_buffer args = {0};
     int status = read_args(call.args, &args);
     each.action = call.name;
     each.args = gs_contents_of(&args);
-    each.is_dry_run = call.is_dry_run;
-    each.skips_rules = gs_option_is_given(options, "skip-rules");
     status = status != 0 ? status : check_each(&each, player != NULL);
-    status = status == 0 && gs_region_token("action", token_file, &token) != 0 ? 1 : status;
-    shards.token = (const char *)token.bytes;
+    status = status == 0 && !gs_connection_read_token(&shards) ? 1 : status;
     if (status == 0 && each.type != NULL) {
         status = gs_action_run_each(&each, &shards);
     } else if (status == 0) {
@@ -166,6 +146,5 @@ int gs_cli_action(int argc, char **argv) {
         status = status != 0 ? status : send_call(&call, &shards);
     }
     gs_buffer_close(&args);
-    gs_buffer_close(&token);
     return status;
 }

@@ -4,11 +4,11 @@
 #include "node/base/system/terminal.h"
 #include "node/cli/bulk.h"
 #include "node/cli/command_line.h"
+#include "node/cli/request.h"
 
 #include <inttypes.h>
 #include <sodium.h>
 #include <string.h>
-#include <time.h>
 
 enum { CONNECTIONS = 16, PARTS_MAX = 10000, PATH_SIZE = 1024, LINK_ATTEMPTS = 15, LINK_PAUSE_MS = 200 };
 
@@ -65,7 +65,7 @@ static int catch_up(const struct gs_each_options *options, struct search *search
         if (error != 0 || !is_incomplete || !needs_all) {
             return error;
         }
-        nanosleep(&(struct timespec){.tv_nsec = LINK_PAUSE_MS * 1000000L}, NULL);
+        gs_cli_pause(LINK_PAUSE_MS);
     }
     return gs_problem_set(&search->problem, GS_EIO, "",
                           "%s has no homes, so the run could repeat calls that were made there; nothing was called",

@@ -118,28 +118,24 @@ static void record(const struct gs_backup_location *from, const struct gs_last_b
 int gs_cli_backup(int argc, char **argv) {
     const char *store = NULL, *data_dir = NULL, *trust_file = NULL, *checked = NULL, *path = NULL;
     char buffer[PATH_MAX];
-    enum { STORE, DATA, TRUST, CHECK, JSON };
+    bool json = false;
     struct gs_option options[] = {
-        [STORE] = {"store", &store, 1, 0,
-                   "store to back up (default: DATABASE_URL, else globalstate.db in the data directory)"},
-        [DATA] = {"data-dir", &data_dir, 1, 0, "the node's data directory (default: GS_DATA_DIR, else ./data)"},
-        [TRUST] = {"trust-file", &trust_file, 1, 0, "trust file for verifying signatures (default: GS_TRUST_FILE)"},
-        [CHECK] = {"check", &checked, 1, 0, "verify this existing backup instead"},
-        [JSON] = {"json", NULL, 1, 0, "print JSON"},
-        {NULL, NULL, 0, 0, NULL},
+        {"store", "store to back up (default: DATABASE_URL, else globalstate.db in the data directory)",
+         .value = &store},
+        {"data-dir", "the node's data directory (default: GS_DATA_DIR, else ./data)", .value = &data_dir},
+        {"trust-file", "trust file for verifying signatures (default: GS_TRUST_FILE)", .value = &trust_file},
+        {"check", "verify this existing backup instead", .value = &checked},
+        gs_option_json(&json),
+        {0},
     };
-    uint32_t words = 0;
-    int parsed = gs_options_parse("backup", "DIR [--store URL] [--data-dir DIR] | --check DIR", argc, argv, options,
-                                  &path, 1, &words);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
+    const uint32_t words =
+        gs_options_parse("backup", "DIR [--store URL] [--data-dir DIR] | --check DIR", argc, argv, options, &path, 1);
     if ((words == 1) == (checked != NULL)) {
         return gs_cli_usage("backup",
                             "specify either a new directory for the backup, or --check with an existing backup");
     }
     if (checked != NULL) {
-        return check(checked, options[JSON].count > 0);
+        return check(checked, json);
     }
     struct gs_backup_location from;
     struct gs_trust trust = {0};
@@ -160,8 +156,7 @@ int gs_cli_backup(int argc, char **argv) {
     } else {
         record(&from, &(struct gs_last_backup){.made_ms = made_ms, .verified = backup.verified});
     }
-    int status =
-        error != 0 ? gs_cli_fail("backup", "%s", problem.detail) : show(path, &backup, options[JSON].count > 0, true);
+    int status = error != 0 ? gs_cli_fail("backup", "%s", problem.detail) : show(path, &backup, json, true);
     gs_backup_close(&backup);
     gs_trust_close(&trust);
     return status;
@@ -246,29 +241,25 @@ int gs_cli_restore(int argc, char **argv) {
     const char *store = NULL, *data_dir = NULL, *at = NULL, *timeline = NULL, *become = NULL, *path = NULL;
     const char *base = NULL;
     char buffer[PATH_MAX];
-    enum { STORE, DATA, AT, TIMELINE, BASE, BECOME, JSON };
+    bool json = false;
     struct gs_option options[] = {
-        [STORE] = {"store", &store, 1, 0,
-                   "store to create (default: DATABASE_URL, else globalstate.db in the data directory)"},
-        [DATA] = {"data-dir", &data_dir, 1, 0, "the node's data directory (default: GS_DATA_DIR, else ./data)"},
-        [AT] = {"at", &at, 1, 0,
-                "recover to this point in time, such as 2026-01-31T12:00:00Z; ALL regions must be restored this way"},
-        [TIMELINE] = {"timeline", &timeline, 1, 0,
-                      "with --at: name of the timeline that the restore of the first region printed"},
-        [BASE] = {"base", &base, 1, 0,
-                  "with --at: older backup to start from if the log is incomplete (default: search beside DIR)"},
-        [BECOME] = {"become", &become, 1, 0,
-                    "recreate the missing shard J/M as of its split, from the backup of another successor"},
-        [JSON] = {"json", NULL, 1, 0, "print JSON"},
-        {NULL, NULL, 0, 0, NULL},
+        {"store", "store to create (default: DATABASE_URL, else globalstate.db in the data directory)",
+         .value = &store},
+        {"data-dir", "the node's data directory (default: GS_DATA_DIR, else ./data)", .value = &data_dir},
+        {"at", "recover to this point in time, such as 2026-01-31T12:00:00Z; ALL regions must be restored this way",
+         .value = &at},
+        {"timeline", "with --at: name of the timeline that the restore of the first region printed",
+         .value = &timeline},
+        {"base", "with --at: older backup to start from if the log is incomplete (default: search beside DIR)",
+         .value = &base},
+        {"become", "recreate the missing shard J/M as of its split, from the backup of another successor",
+         .value = &become},
+        gs_option_json(&json),
+        {0},
     };
-    uint32_t words = 0;
-    int parsed = gs_options_parse(
+    const uint32_t words = gs_options_parse(
         "restore", "DIR [--store URL] [--data-dir DIR] [--at TIME [--timeline NAME] [--base DIR] | --become J/M]", argc,
-        argv, options, &path, 1, &words);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
+        argv, options, &path, 1);
     struct gs_restore_options back = {.has_at = at != NULL, .timeline = timeline, .base = base};
     if (words != 1) {
         return gs_cli_usage("restore", "specify one directory created by globalstate backup");
@@ -292,5 +283,5 @@ int gs_cli_restore(int argc, char **argv) {
     find_place(store, data_dir, buffer, &to);
     char own_trust[PATH_MAX];
     back.region = setting(NULL, "GS_REGION", is_single_region(&to, own_trust) ? GS_SINGLE_REGION : "");
-    return restore(path, &to, back, at, options[JSON].count > 0);
+    return restore(path, &to, back, at, json);
 }

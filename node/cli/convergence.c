@@ -1,37 +1,22 @@
 #include "node/cli/convergence.h"
 
 #include "node/base/clock.h"
+#include "node/base/items.h"
 #include "node/base/system/terminal.h"
+#include "node/cli/request.h"
+#include "node/cli/show.h"
 
 #include <globalstate/json_document.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 enum { POLL_MS = 100, ENTRIES_MAX = 1 << 16, ABBREVIATED = 4 };
 
 static void read_text(struct gs_slice value, char *ret_text, size_t size) {
-    struct gs_reader reader;
-    ret_text[0] = '\0';
-    if (gs_value_kind(value) == GS_KIND_STR) {
-        gs_reader_init(&reader, value.bytes, value.length);
-        struct gs_slice text = gs_read_str(&reader, SIZE_MAX);
-        snprintf(ret_text, size, "%.*s", (int)text.length, (const char *)text.bytes);
-    }
-}
-
-static uint64_t read_number(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_value_kind(value) == GS_KIND_INT ? gs_read_uint(&reader) : 0;
-}
-
-static bool read_flag(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_value_kind(value) == GS_KIND_BOOL && gs_read_bool(&reader);
+    const struct gs_slice text = gs_item_text(value);
+    snprintf(ret_text, size, "%.*s", (int)text.length, text.length > 0 ? (const char *)text.bytes : "");
 }
 
 /* Removes the incarnation suffix: "eu-west~1a2b" becomes "eu-west". */
@@ -132,38 +117,17 @@ static int raise_target(void *context, const struct gs_region_view *source, cons
 }
 
 static bool is_retired(const struct gs_region_view *region) {
-    return region->error == 0 && read_flag(gs_region_member(region, "retired"));
+    return region->error == 0 && gs_item_is_true(gs_region_member(region, "retired"));
 }
 
-/* Iterates over the peers that a region lists. */
-struct peers {
-    struct gs_reader reader;
-    uint32_t left;
-};
-
-static struct peers list_peers(const struct gs_region_view *region) {
-    struct gs_slice list = gs_region_member(region, "peers");
-    struct peers peers = {0};
-    gs_reader_init(&peers.reader, list.bytes, list.length);
-    peers.left = gs_value_kind(list) == GS_KIND_ARRAY ? gs_read_array(&peers.reader, ENTRIES_MAX) : 0;
-    return peers;
-}
-
-static bool next_peer(struct peers *peers, struct gs_slice *ret_peer) {
-    if (peers->left == 0 || peers->reader.error != 0) {
-        return false;
-    }
-    peers->left--;
-    *ret_peer = gs_skip_value(&peers->reader);
-    return peers->reader.error == 0;
+static struct gs_items list_peers(const struct gs_region_view *region) {
+    return gs_items_of(region != NULL ? gs_region_member(region, "peers") : (struct gs_slice){0});
 }
 
 static bool find_peer(const struct gs_region_view *region, const char *name, struct gs_slice *ret_peer) {
-    struct peers peers = list_peers(region);
-    while (next_peer(&peers, ret_peer)) {
-        char shown[72];
-        read_text(gs_map_get(*ret_peer, "region"), shown, sizeof shown);
-        if (strcmp(shown, name) == 0) {
+    for (struct gs_items peers = list_peers(region); gs_items_next(&peers);) {
+        if (gs_slice_is(gs_map_text(peers.value, "region"), name)) {
+            *ret_peer = peers.value;
             return true;
         }
     }
@@ -196,10 +160,10 @@ int gs_convergence_begin(struct gs_convergence *convergence, struct gs_region_vi
             error = visit(convergence, &regions[i], gs_region_member(&regions[i], "vector"), raise_target, convergence);
         }
     }
-    struct peers peers = speaker != NULL ? list_peers(speaker) : (struct peers){0};
-    struct gs_slice peer;
-    while (error == 0 && next_peer(&peers, &peer)) {
-        if (!read_flag(gs_map_get(peer, "retired"))) {
+    struct gs_items peers = list_peers(speaker);
+    while (error == 0 && gs_items_next(&peers)) {
+        const struct gs_slice peer = peers.value;
+        if (!gs_item_is_true(gs_map_get(peer, "retired"))) {
             error = visit(convergence, speaker, gs_map_get(peer, "vector"), raise_target, convergence);
         }
     }
@@ -227,14 +191,10 @@ static int look_for(void *context, const struct gs_region_view *source, const ch
 }
 
 static bool is_closed(const struct gs_region_view *region, const char *id) {
-    struct gs_slice closed = gs_region_member(region, "closed");
-    struct gs_reader reader;
-    gs_reader_init(&reader, closed.bytes, closed.length);
-    uint32_t count = gs_value_kind(closed) == GS_KIND_ARRAY ? gs_read_array(&reader, ENTRIES_MAX) : 0;
-    for (; count > 0 && reader.error == 0; count--) {
+    for (struct gs_items each = gs_items_of(gs_region_member(region, "closed")); gs_items_next(&each);) {
         char origin[GS_ORIGIN_ID_SIZE];
-        read_text(gs_skip_value(&reader), origin, sizeof origin);
-        if (reader.error == 0 && is_same(origin, id)) {
+        read_text(each.value, origin, sizeof origin);
+        if (is_same(origin, id)) {
             return true;
         }
     }
@@ -302,15 +262,15 @@ static const struct gs_region_view *find_region(const struct gs_convergence *con
 /* Checks the regions that have not responded, using a peer's reports. Returns true if a region is left to wait for. */
 static bool check_peers(struct gs_convergence *convergence) {
     const struct gs_region_view *speaker = find_speaker(convergence);
-    struct peers peers = speaker != NULL ? list_peers(speaker) : (struct peers){0};
-    struct gs_slice peer;
+    struct gs_items peers = list_peers(speaker);
     bool waits = false;
-    while (next_peer(&peers, &peer)) {
+    while (gs_items_next(&peers)) {
+        const struct gs_slice peer = peers.value;
         uint32_t before = convergence->lack_count;
         char name[72], state[16];
         read_text(gs_map_get(peer, "region"), name, sizeof name);
         read_text(gs_map_get(peer, "state"), state, sizeof state);
-        if (!read_flag(gs_map_get(peer, "retired")) && find_region(convergence, name) == NULL) {
+        if (!gs_item_is_true(gs_map_get(peer, "retired")) && find_region(convergence, name) == NULL) {
             compare(convergence, speaker, gs_map_get(peer, "vector"), name);
             convergence->parties += convergence->peers_too ? 1 : 0; /* else its URL has been counted */
             waits = waits || (convergence->lack_count > before && strcmp(state, "alive") == 0);
@@ -352,19 +312,11 @@ static bool poll_regions(struct gs_convergence *convergence) {
 
 /* Finds the reason why `region` has quarantined a batch of `of`. */
 static bool find_quarantined(struct gs_region_view *region, const char *of, struct gs_lack *lack) {
-    struct gs_http_answer answer = {0};
-    struct gs_problem problem = {0};
     struct gs_buffer value = {0};
-    struct gs_reader reader;
     bool found = false;
-    if (gs_http_client_call(region->client, "GET", "/quarantine", (struct gs_slice){0}, NULL, &answer, &problem) == 0 &&
-        answer.status == 200 &&
-        gs_json_parse((const char *)answer.body.bytes, answer.body.length, GS_VALUE_DEPTH_MAX, &value, NULL) == 0) {
-        struct gs_slice items = gs_map_get(gs_slice_make(value.bytes, value.length), "items");
-        gs_reader_init(&reader, items.bytes, items.length);
-        uint32_t count = gs_value_kind(items) == GS_KIND_ARRAY ? gs_read_array(&reader, ENTRIES_MAX) : 0;
-        for (; !found && count > 0 && reader.error == 0; count--) {
-            struct gs_slice item = gs_skip_value(&reader);
+    if (gs_region_fetch(region, "/quarantine", &value, NULL) == 200) {
+        for (struct gs_items each = gs_show_items(gs_contents_of(&value), "items"); !found && gs_items_next(&each);) {
+            const struct gs_slice item = each.value;
             char name[72], whose[72], detail[160], since[32];
             read_text(gs_map_get(item, "region"), name, sizeof name);
             read_text(gs_map_get(item, "detail"), detail, sizeof detail);
@@ -377,26 +329,21 @@ static bool find_quarantined(struct gs_region_view *region, const char *of, stru
             }
         }
     }
-    gs_buffer_close(&answer.body);
     gs_buffer_close(&value);
     return found;
 }
 
 /* True if the region's health report says that it rejects events. */
 static bool rejects_events(struct gs_region_view *region) {
-    struct gs_reader reader;
     if (region->health.length == 0) {
         gs_region_health(region);
     }
-    const struct gs_slice health = gs_slice_make(region->health.bytes, region->health.length);
-    const struct gs_slice problems = health.length > 0 ? gs_map_get(health, "problems") : health;
-    gs_reader_init(&reader, problems.bytes, problems.length);
-    uint32_t count = gs_value_kind(problems) == GS_KIND_ARRAY ? gs_read_array(&reader, ENTRIES_MAX) : 0;
-    char code[24] = "";
-    for (; count > 0 && reader.error == 0 && strcmp(code, "events_rejected") != 0; count--) {
-        read_text(gs_map_get(gs_skip_value(&reader), "code"), code, sizeof code);
+    for (struct gs_items each = gs_show_items(gs_contents_of(&region->health), "problems"); gs_items_next(&each);) {
+        if (gs_slice_is(gs_map_text(each.value, "code"), "events_rejected")) {
+            return true;
+        }
     }
-    return strcmp(code, "events_rejected") == 0;
+    return false;
 }
 
 /* Reads from a region's report how long `peer` has lacked events of that region. */
@@ -424,7 +371,7 @@ static void explain_link(struct gs_slice peer, const char *other, struct gs_lack
     struct gs_slice silent = gs_map_get(peer, "silentMs");
     if (gs_value_kind(silent) == GS_KIND_INT) {
         snprintf(lack->why, sizeof lack->why, "%s is %s and has not responded for %" PRIu64 " s", other, state,
-                 read_number(silent) / 1000);
+                 gs_show_number(peer, "silentMs") / 1000);
     } else {
         snprintf(lack->why, sizeof lack->why, "%s is %s and has not connected since this node started", other, state);
     }
@@ -462,10 +409,9 @@ static void explain(struct gs_convergence *convergence, struct gs_lack *lack) {
 }
 
 int gs_convergence_wait(struct gs_convergence *convergence, uint64_t wait_ms) {
-    const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     uint64_t start = gs_mono_ms();
     while (poll_regions(convergence) && gs_mono_ms() - start < wait_ms) {
-        nanosleep(&pause, NULL);
+        gs_cli_pause(POLL_MS);
         for (uint32_t i = 0; i < convergence->count; i++) {
             if (convergence->regions[i].error == 0) { /* an unreachable region is not queried repeatedly */
                 (void)gs_region_refresh(&convergence->regions[i]);

@@ -2,13 +2,17 @@
  * one subject's events from the logs of running nodes, or from a stopped node's log. Running nodes can also hide
  * the subject's name. */
 #include "node/history/erase.h"
+#include "node/base/items.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/aggregate_path.h"
 #include "node/cli/command_line.h"
+#include "node/cli/connection.h"
 #include "node/cli/options.h"
 #include "node/cli/progress.h"
 #include "node/cli/regions.h"
+#include "node/cli/request.h"
 #include "node/cli/shards.h"
+#include "node/cli/show.h"
 #include "node/cli/subject_path.h"
 #include "node/store/engine.h"
 
@@ -17,9 +21,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
-enum { ANSWER_DEPTH = 4, OVERLOADED = 503, TRIES = 20, PAUSE_MS = 250 };
+enum { OVERLOADED = 503, TRIES = 20, PAUSE_MS = 250 };
 
 struct subject {
     const char *name;
@@ -91,74 +94,33 @@ static int erase_store(const char *url, const char *actor, bool json) {
     return status;
 }
 
-static uint64_t number_of(struct gs_slice map, const char *name) {
-    struct gs_slice value = gs_map_get(map, name);
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_value_kind(value) == GS_KIND_INT ? gs_read_uint(&reader) : 0;
-}
-
-static bool is_true(struct gs_slice map, const char *name) {
-    struct gs_slice value = gs_map_get(map, name);
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_read_bool(&reader);
-}
-
 /* One piece of the log; a node that is busy is asked again. */
-static int call(struct gs_region_view *region, const char *path, const struct gs_buffer *body,
-                struct gs_buffer *ret_value) {
-    struct gs_http_answer answer = {0};
-    struct gs_problem problem = {0};
-    int status = 0;
-    for (int i = 0; i < TRIES && (i == 0 || answer.status == OVERLOADED); i++) {
-        static const struct timespec pause = {.tv_nsec = PAUSE_MS * 1000000L};
-        if (i > 0) {
-            nanosleep(&pause, NULL);
-        }
-        if (gs_http_client_call(region->client, "POST", path, gs_slice_make(body->bytes, body->length), NULL, &answer,
-                                &problem) != 0) {
-            status = gs_cli_fail("erase", "%s: %s", region->url, problem.detail);
-            break;
-        }
+static int call(struct gs_cli_client *client, const char *path, const struct gs_buffer *body) {
+    for (int i = 1; gs_cli_send(client, "POST", body, "%s", path) == OVERLOADED && i < TRIES; i++) {
+        gs_cli_pause(PAUSE_MS);
     }
-    if (status == 0 && answer.status != 200) {
-        status = gs_cli_fail("erase", "%s returned %ld: %.*s", region->url, answer.status, (int)answer.body.length,
-                             (const char *)answer.body.bytes);
-    } else if (status == 0 && gs_json_parse((const char *)answer.body.bytes, answer.body.length, ANSWER_DEPTH,
-                                            ret_value, &problem) != 0) {
-        status = gs_cli_fail("erase", "%s returned invalid JSON: %s", region->url, problem.detail);
-    }
-    gs_buffer_close(&answer.body);
-    return status;
+    return gs_cli_check(client);
 }
 
 /* The body for the next piece; false at the end. */
 static bool go_on(struct gs_slice answer, struct gs_buffer *body) {
     struct gs_slice next = gs_map_get(answer, "next");
-    struct gs_reader reader;
     if (gs_value_kind(next) != GS_KIND_STR) {
         return false;
     }
-    gs_reader_init(&reader, next.bytes, next.length);
-    struct gs_slice cursor = gs_read_str(&reader, SIZE_MAX);
     body->length = 0;
     gs_json_object(body, NULL);
-    gs_json_slice(body, "cursor", cursor);
+    gs_json_slice(body, "cursor", gs_item_text(next));
     gs_json_end_object(body);
     return true;
 }
 
-static int erase_region(const char *url, const char *token, struct gs_shard shard, struct subject *subject, bool json) {
-    struct gs_region_view region = {0};
+static int erase_region(const struct gs_shards *shards, struct subject *subject, bool json) {
+    struct gs_cli_client client = {.shards = shards, .reports_body = true};
     struct gs_erasure_report report = {0};
     struct gs_progress progress;
     struct gs_buffer path = {0};
     struct gs_buffer body = {0};
-    if (gs_region_open(&region, url, token) != 0) {
-        return gs_cli_fail("erase", "out of memory");
-    }
-    gs_http_client_name_shard(region.client, shard);
     gs_subject_path_write(subject->name, "erase", &path);
     gs_buffer_byte(&path, '\0');
     gs_buffer_text(&body, subject->hides_actor ? "{\"hideActor\":true}" : "{}");
@@ -166,163 +128,145 @@ static int erase_region(const char *url, const char *token, struct gs_shard shar
     gs_progress_start(&progress, "scanning", "records", 0, json);
     int status = path.failed != 0 ? gs_cli_fail("erase", "out of memory") : 0;
     for (bool more = true; status == 0 && more;) {
-        struct gs_buffer value = {0};
-        status = call(&region, (const char *)path.bytes, &body, &value);
-        struct gs_slice answer = gs_slice_make(value.bytes, value.length);
+        status = call(&client, (const char *)path.bytes, &body);
+        struct gs_slice answer = client.json;
         if (status == 0) {
-            subject->is_hidden = subject->is_hidden || is_true(answer, "actorHidden");
-            report.events += number_of(answer, "events");
-            report.erased += number_of(answer, "erased");
-            report.records += number_of(answer, "records");
-            progress.total = number_of(answer, "of");
-            gs_progress_update(&progress, number_of(answer, "lookedThrough"));
+            subject->is_hidden = subject->is_hidden || gs_show_flag(answer, "actorHidden");
+            report.events += gs_show_number(answer, "events");
+            report.erased += gs_show_number(answer, "erased");
+            report.records += gs_show_number(answer, "records");
+            progress.total = gs_show_number(answer, "of");
+            gs_progress_update(&progress, gs_show_number(answer, "lookedThrough"));
             more = go_on(answer, &body);
         }
-        gs_buffer_close(&value);
     }
     if (status == 0) {
-        print_report(url, shard, &report, subject->is_hidden, json);
+        print_report(shards->url, shards->current, &report, subject->is_hidden, json);
     }
     gs_buffer_close(&path);
     gs_buffer_close(&body);
-    gs_region_close(&region);
+    gs_cli_client_close(&client);
     return status;
 }
 
 /* A subject's events can be in any shard. */
-static int erase_shards(const char *url, const char *token, const char *shard, struct subject *subject, bool json) {
-    struct gs_shards shards = {.command = "erase", .url = url, .token = token, .option = shard};
+static int erase_shards(struct gs_shards shards, struct subject *subject, bool json) {
     int status = gs_shards_select_all(&shards);
     while (status == 0 && gs_shards_next(&shards)) {
-        gs_shards_record(&shards, erase_region(url, token, shards.current, subject, json));
+        gs_shards_record(&shards, erase_region(&shards, subject, json));
     }
     return status != 0 ? status : gs_shards_finish(&shards, GS_SHARDS_REPEAT);
 }
 
 /* Each region has a copy of its own: one that fails keeps none of the others from it. */
-static int erase_regions(const char *const *urls, uint32_t count, const char *token_file, const char *shard,
-                         struct subject *subject, bool json) {
-    struct gs_buffer token = {0};
-    int status = gs_region_token("erase", token_file, &token) != 0 ? 1 : 0;
+static int erase_regions(struct gs_shards *shards, const char *const *urls, uint32_t count, struct subject *subject,
+                         bool json) {
+    int status = gs_connection_read_token(shards) ? 0 : 1;
     for (uint32_t i = 0; i < count && (i > 0 || status == 0); i++) {
-        int failed = erase_shards(urls[i], (const char *)token.bytes, shard, subject, json);
+        shards->url = urls[i];
+        int failed = erase_shards(*shards, subject, json);
         status = status != 0 ? status : failed;
     }
-    gs_buffer_close(&token);
     return status;
 }
 
 /* After a split, every shard's log has the aggregate's values. The shard that has already recorded the erasure does not
  * record it again. */
-static int send_to_all(struct gs_shards *shards, struct gs_region_view *region, const char *path,
-                       const struct gs_buffer *body) {
+static int send_to_all(struct gs_shards *shards, const char *path, const struct gs_buffer *body) {
     if (gs_shards_select_all(shards) != 0) {
         return gs_cli_fail("erase", "only one shard has received the erasure, but after a split every shard needs it");
     }
+    struct gs_cli_client client = {.shards = shards, .reports_body = true};
     while (gs_shards_next(shards)) {
-        struct gs_buffer value = {0};
-        gs_http_client_name_shard(region->client, shards->current);
-        gs_shards_record(shards, call(region, path, body, &value));
-        gs_buffer_close(&value);
+        gs_shards_record(shards, call(&client, path, body));
     }
+    gs_cli_client_close(&client);
     return gs_shards_finish(shards, GS_SHARDS_REPEAT);
 }
 
-static int erase_aggregate(const char *name, const char *reason, const char *url, const char *token_file,
-                           const char *shard, bool json) {
+static int erase_aggregate(const char *name, const char *reason, struct gs_shards *shards, bool json) {
     char path[GS_AGGREGATE_PATH_SIZE];
-    struct gs_region_view region = {0};
-    struct gs_buffer token = {0};
+    struct gs_cli_client client = {.shards = shards, .reports_body = true};
     struct gs_buffer body = {0};
-    struct gs_buffer value = {0};
     if (!gs_aggregate_path(name, "erase", path)) {
         return 2;
     }
     gs_json_object(&body, NULL);
     gs_json_text(&body, "reason", reason);
     gs_json_end_object(&body);
-    int status = gs_region_token("erase", token_file, &token) != 0 ? 1 : 0;
-    if (status == 0 && (body.failed != 0 || gs_region_open(&region, url, (const char *)token.bytes) != 0)) {
-        status = gs_cli_fail("erase", "out of memory");
+    int status = gs_connection_read_token(shards) ? 0 : 1;
+    if (status == 0 && shards->option != NULL) {
+        status = gs_shards_select_one(shards);
     }
-    struct gs_shards shards = {.command = "erase", .url = url, .token = (const char *)token.bytes, .option = shard};
-    if (status == 0 && shard != NULL) {
-        status = gs_shards_select_one(&shards);
-        gs_http_client_name_shard(region.client, shards.current);
-    }
-    status = status != 0 ? status : call(&region, path, &body, &value);
-    if (status == 0 && shard == NULL && is_true(gs_slice_make(value.bytes, value.length), "needsAllShards")) {
-        status = send_to_all(&shards, &region, path, &body);
+    status = status != 0 ? status : call(&client, path, &body);
+    if (status == 0 && shards->option == NULL && gs_show_flag(client.json, "needsAllShards")) {
+        status = send_to_all(shards, path, &body);
     }
     if (status == 0 && json) {
         struct gs_buffer line = {0};
-        gs_json_value(&line, NULL, gs_slice_make(value.bytes, value.length));
+        gs_json_value(&line, NULL, client.json);
         gs_cli_print_line(stdout, &line);
     } else if (status == 0) {
-        if (shard != NULL) {
-            gs_shard_print_label(shards.current);
+        if (shards->option != NULL) {
+            gs_shard_print_label(shards->current);
         }
         gs_print("%s is erased; GET %s reports each region's progress on disk\n", name, path);
     }
-    gs_buffer_close(&value);
     gs_buffer_close(&body);
-    gs_buffer_close(&token);
-    gs_region_close(&region);
+    gs_cli_client_close(&client);
     return status;
 }
 
 int gs_cli_erase(int argc, char **argv) {
-    const char *urls[GS_REGIONS_MAX] = {"http://127.0.0.1:8087"};
+    const char *urls[GS_REGIONS_MAX];
     const char *store = NULL;
     const char *actor = NULL;
-    const char *token_file = NULL;
     const char *reason = NULL;
     const char *name = NULL;
-    const char *shard = NULL;
+    struct gs_shards shards = {.command = "erase"};
+    struct subject subject = {0};
+    uint32_t url_count = 0;
+    bool json = false;
     struct gs_option options[] = {
-        {"actor", &actor, 1, 0, "erase the data and metadata of this subject's events; for a player, hide the actor"},
-        {"url", urls, GS_REGIONS_MAX, 0,
-         "URL of a running node (default for TYPE/ID: http://127.0.0.1:8087); for an actor that is not hidden, repeat "
-         "for every region"},
-        {"token-file", &token_file, 1, 0, "file containing a JWT with scope admin"},
-        {"store", &store, 1, 0, "with --actor: store of a stopped node, in DATABASE_URL format"},
-        {"json", NULL, 1, 0, "print JSON"},
-        {"reason", &reason, 1, 0, "with TYPE/ID: the reason, which is retained permanently"},
-        {"shard", &shard, 1, 0, "with --url: cover only this shard (default: all shards, through the router)"},
-        {"hide-actor", NULL, 1, 0, "with --actor and --url: also hide an actor that is not a player"},
-        {NULL, NULL, 0, 0, NULL},
+        {"actor", "erase the data and metadata of this subject's events; for a player, hide the actor",
+         .value = &actor},
+        gs_option_urls(urls, GS_REGIONS_MAX, &url_count,
+                       "URL of a running node (default for TYPE/ID: " GS_DEFAULT_URL
+                       "); for an actor that is not hidden, repeat for every region"),
+        gs_option_token_file(&shards, GS_TOKEN_HELP_ADMIN),
+        {"store", "with --actor: store of a stopped node, in DATABASE_URL format", .value = &store},
+        gs_option_json(&json),
+        {"reason", "with TYPE/ID: the reason, which is retained permanently", .value = &reason},
+        gs_option_shard(&shards, "with --url: cover only this shard (default: all shards, through the router)"),
+        {"hide-actor", "with --actor and --url: also hide an actor that is not a player", .flag = &subject.hides_actor},
+        {0},
     };
-    uint32_t words = 0;
-    int parsed = gs_options_parse(
+    gs_options_parse(
         "erase",
         "TYPE/ID [--reason TEXT] [--url URL] [--token-file FILE] [--shard I] [--json]\n"
         "   or: globalstate erase --actor SUBJECT (--url URL… [--token-file FILE] [--shard I] [--hide-actor] | "
         "--store URL) [--json]",
-        argc, argv, options, &name, 1, &words);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
-    bool json = options[4].count > 0;
-    if (name != NULL && (actor != NULL || store != NULL || options[1].count > 1)) {
+        argc, argv, options, &name, 1);
+    if (name != NULL && (actor != NULL || store != NULL || url_count > 1)) {
         return gs_cli_usage("erase",
                             "TYPE/ID takes one --url, and neither --actor nor --store: the erasure replicates");
     }
-    if (shard != NULL && store != NULL) {
+    if (shards.option != NULL && store != NULL) {
         return gs_cli_usage("erase", "--shard applies only to --url");
     }
-    struct subject subject = {.name = actor, .hides_actor = options[7].count > 0};
+    subject.name = actor;
+    shards.url = urls[0];
     if (subject.hides_actor && (name != NULL || store != NULL)) {
         return gs_cli_usage("erase", "--hide-actor applies only to --actor with --url");
     }
     if (name != NULL) {
-        return erase_aggregate(name, reason != NULL ? reason : "erased from the command line", urls[0], token_file,
-                               shard, json);
+        return erase_aggregate(name, reason != NULL ? reason : "erased from the command line", &shards, json);
     }
-    if (actor == NULL || reason != NULL || (store == NULL) == (options[1].count == 0)) {
+    if (actor == NULL || reason != NULL || (store == NULL) == (url_count == 0)) {
         return gs_cli_usage("erase", "give TYPE/ID, or --actor and exactly one of --url and --store");
     }
-    int status = store != NULL ? erase_store(store, actor, json)
-                               : erase_regions(urls, options[1].count, token_file, shard, &subject, json);
+    int status =
+        store != NULL ? erase_store(store, actor, json) : erase_regions(&shards, urls, url_count, &subject, json);
     if (status == 0 && !json) {
         print_what_stays(&subject);
     }

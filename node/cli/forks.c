@@ -1,9 +1,12 @@
 /* `globalstate forks`: origins that have signed two histories; `forks decide`: which one is kept. */
+#include "node/base/items.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
+#include "node/cli/connection.h"
 #include "node/cli/options.h"
-#include "node/cli/regions.h"
+#include "node/cli/request.h"
 #include "node/cli/shards.h"
+#include "node/cli/show.h"
 #include "node/cli/subject_path.h"
 
 #include <globalstate/json_document.h>
@@ -12,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ANSWER_DEPTH = GS_VALUE_DEPTH_MAX + 8, PATH_MAX_BYTES = 128, PAGE_ENTRIES = 1000 };
+enum { PATH_MAX_BYTES = 128, PAGE_ENTRIES = 1000 };
 
 struct choice {
     const char *keep;     /* NULL: the lower hash */
@@ -21,85 +24,53 @@ struct choice {
     const char *reason;
 };
 
-static void print_text(struct gs_slice map, const char *name, const char *after) {
-    struct gs_slice value = gs_map_get(map, name);
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    struct gs_slice text = value.length > 0 && gs_value_kind(value) == GS_KIND_STR ? gs_read_str(&reader, value.length)
-                                                                                   : (struct gs_slice){0};
-    gs_print("%.*s", (int)text.length, text.bytes != NULL ? (const char *)text.bytes : "");
-    gs_print_lines(stdout, gs_slice_make(after, strlen(after)));
-}
-
-static void print_json(struct gs_slice map, const char *name, const char *after) {
-    struct gs_slice value = gs_map_get(map, name);
-    struct gs_buffer out = {0};
-    if (value.length > 0) {
-        gs_json_write(value, &out);
-    }
-    gs_print("%.*s", (int)out.length, out.bytes != NULL ? (const char *)out.bytes : "");
-    gs_print_lines(stdout, gs_slice_make(after, strlen(after)));
-    gs_buffer_close(&out);
-}
-
-static bool is_true(struct gs_slice map, const char *name) {
-    static const uint8_t yes = 0xc3;
-    struct gs_slice value = gs_map_get(map, name);
-    return value.length == 1 && value.bytes[0] == yes;
-}
-
 /* Calls `print` for each member of an array. */
 static void each(struct gs_slice map, const char *name, void (*print)(struct gs_slice)) {
-    struct gs_slice array = gs_map_get(map, name);
-    struct gs_reader reader;
-    gs_reader_init(&reader, array.bytes, array.length);
-    reader.nodes_left = UINT32_MAX;
-    uint32_t count = array.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0;
-    for (uint32_t i = 0; i < count && reader.error == 0; i++) {
-        print(gs_read_value(&reader));
+    for (struct gs_items items = gs_show_items(map, name); gs_items_next(&items);) {
+        print(items.value);
     }
 }
 
 static void print_branch(struct gs_slice branch) {
     gs_print("    branch ");
-    print_text(branch, "hash", "  from event ");
-    print_json(branch, "firstSeq", "");
-    if (is_true(branch, "here")) {
+    gs_show_print_text(branch, "hash", "  from event ");
+    gs_show_print_json(branch, "firstSeq", "");
+    if (gs_show_flag(branch, "here")) {
         gs_print(", applied here: ");
-        print_json(branch, "eventsHere", " events");
+        gs_show_print_json(branch, "eventsHere", " events");
     }
-    if (is_true(branch, "alone")) {
+    if (gs_show_flag(branch, "alone")) {
         gs_print(", no region has the other branch");
     }
     if (gs_map_get(branch, "heldBy").length > 0) {
         gs_print(", applied by ");
-        print_text(branch, "heldBy", "");
+        gs_show_print_text(branch, "heldBy", "");
     }
     gs_print("\n");
 }
 
 static void print_waiting(struct gs_slice waiting) {
     gs_print("    waiting for this branch: ");
-    print_json(waiting, "batches", " batches from ");
-    print_text(waiting, "region", "\n");
+    gs_show_print_json(waiting, "batches", " batches from ");
+    gs_show_print_text(waiting, "region", "\n");
 }
 
 static void print_decision(struct gs_slice decision) {
     gs_print("    decided in ");
-    print_text(decision, "region", " at ");
-    print_text(decision, "decidedAt", ": keep ");
-    print_text(decision, "keep", ", ");
-    print_text(decision, "others", " the others ");
-    print_text(decision, "importer", "\n");
+    gs_show_print_text(decision, "region", " at ");
+    gs_show_print_text(decision, "decidedAt", ": keep ");
+    gs_show_print_text(decision, "keep", ", ");
+    gs_show_print_text(decision, "others", " the others ");
+    gs_show_print_text(decision, "importer", "\n");
 }
 
 static void print_fork(struct gs_slice fork) {
-    print_text(fork, "region", "  origin ");
-    print_text(fork, "origin", "  ");
-    print_text(fork, "state", "");
-    if (is_true(fork, "located")) {
+    gs_show_print_text(fork, "region", "  origin ");
+    gs_show_print_text(fork, "origin", "  ");
+    gs_show_print_text(fork, "state", "");
+    if (gs_show_flag(fork, "located")) {
         gs_print("  histories diverge after event ");
-        print_json(fork, "pointSeq", "");
+        gs_show_print_json(fork, "pointSeq", "");
     }
     gs_print("\n");
     each(fork, "branches", print_branch);
@@ -110,35 +81,35 @@ static void print_fork(struct gs_slice fork) {
 static void print_member(struct gs_slice map, const char *name, const char *label) {
     if (gs_map_get(map, name).length > 0) {
         gs_print("%s", label);
-        print_json(map, name, "\n");
+        gs_show_print_json(map, name, "\n");
     }
 }
 
 static void print_change(struct gs_slice change) {
     gs_print("        ");
-    print_text(change, "aggregateType", "/");
-    print_text(change, "aggregateId", " ");
-    print_json(change, "ops", "\n");
+    gs_show_print_text(change, "aggregateType", "/");
+    gs_show_print_text(change, "aggregateId", " ");
+    gs_show_print_json(change, "ops", "\n");
     print_member(change, "once", "            once: ");
     print_member(change, "timers", "            timers: ");
 }
 
 static void print_refused(struct gs_slice refused) {
-    gs_print("    %s: event ", is_true(refused, "copy") ? "lost in another region" : "not imported");
-    print_json(refused, "seq", " of ");
-    print_text(refused, "region", ": ");
-    print_text(refused, "detail", "\n");
-    if (is_true(refused, "pending")) {
+    gs_print("    %s: event ", gs_show_flag(refused, "copy") ? "lost in another region" : "not imported");
+    gs_show_print_json(refused, "seq", " of ");
+    gs_show_print_text(refused, "region", ": ");
+    gs_show_print_text(refused, "detail", "\n");
+    if (gs_show_flag(refused, "pending")) {
         gs_print("        the node keeps trying to import it: do not repeat it\n");
     }
     if (gs_map_get(refused, "changes").length == 0) {
         return;
     }
     gs_print("        ");
-    print_text(refused, "eventId", "  ");
-    print_text(refused, "timestamp", "  ");
-    print_text(refused, "eventType", " by ");
-    print_text(refused, "actor", is_true(refused, "retried") ? "  (the client has repeated it)\n" : "\n");
+    gs_show_print_text(refused, "eventId", "  ");
+    gs_show_print_text(refused, "timestamp", "  ");
+    gs_show_print_text(refused, "eventType", " by ");
+    gs_show_print_text(refused, "actor", gs_show_flag(refused, "retried") ? "  (the client has repeated it)\n" : "\n");
     print_member(refused, "repeatKey", "        repeatKey: ");
     print_member(refused, "data", "        data: ");
     print_member(refused, "metadata", "        metadata: ");
@@ -149,14 +120,12 @@ static void print_all(struct gs_slice answer) {
     struct gs_slice imports = gs_map_get(answer, "imports");
     each(answer, "items", print_fork);
     gs_print("events imported in this region: ");
-    print_json(imports, "written", ", waiting: ");
-    print_json(imports, "waiting", "\n");
+    gs_show_print_json(imports, "written", ", waiting: ");
+    gs_show_print_json(imports, "waiting", "\n");
     each(imports, "refused", print_refused);
-    const struct gs_slice total = gs_map_get(imports, "refusedCount");
-    struct gs_reader reader;
-    gs_reader_init(&reader, total.bytes, total.length);
-    if (gs_read_uint(&reader) > PAGE_ENTRIES) {
-        print_json(imports, "refusedCount", " were not imported in total; --offset lists them 1,000 at a time\n");
+    if (gs_show_number(imports, "refusedCount") > PAGE_ENTRIES) {
+        gs_show_print_json(imports, "refusedCount",
+                           " were not imported in total; --offset lists them 1,000 at a time\n");
     }
 }
 
@@ -169,46 +138,29 @@ static void write_member(const char *name, const char *text, struct gs_buffer *o
 /* One call; the answer is printed, as JSON if that is wanted. If an older node rejects a parameter of `path`,
  * `older_path` is used instead, unless it is NULL. */
 static int call(struct gs_shards *shards, const char *method, const char *path, const char *older_path,
-                struct gs_slice body, bool json, void (*print)(struct gs_slice)) {
-    struct gs_http_answer answer = {0};
-    struct gs_buffer value = {0};
-    struct gs_problem problem = {0};
+                const struct gs_buffer *body, bool json, void (*print)(struct gs_slice)) {
+    struct gs_cli_client client = {.shards = shards, .reports_body = true, .accepts_text = true};
     int status = gs_shards_select_one(shards);
-    if (status != 0) {
-        return status;
+    if (status == 0 && gs_cli_send(&client, method, body, "%s", path) == 400 && older_path != NULL) {
+        (void)gs_cli_send(&client, method, body, "%s", older_path);
     }
-    struct gs_http_client *client = gs_http_client_new(shards->url, shards->token);
-    gs_http_client_name_shard(client, shards->current);
-    int error = client != NULL ? gs_http_client_call(client, method, path, body, NULL, &answer, &problem)
-                               : gs_problem_set(&problem, GS_ENOMEM, "", "out of memory");
-    if (error == 0 && answer.status == 400 && older_path != NULL) {
-        gs_buffer_close(&answer.body);
-        error = gs_http_client_call(client, method, older_path, body, NULL, &answer, &problem);
-    }
-    if (error != 0) {
-        status = gs_cli_fail("forks", "%s: %s", shards->url, problem.detail);
-    } else if (answer.status != 200) {
-        status = gs_cli_fail("forks", "%s returned %ld: %.*s", shards->url, answer.status, (int)answer.body.length,
-                             (const char *)answer.body.bytes);
-    } else if (json) {
-        gs_print("%.*s\n", (int)answer.body.length, (const char *)answer.body.bytes);
-    } else if (gs_json_parse((const char *)answer.body.bytes, answer.body.length, ANSWER_DEPTH, &value, &problem) !=
-               0) {
+    status = status != 0 ? status : gs_cli_check(&client);
+    if (status == 0 && json) {
+        gs_print("%.*s\n", (int)client.answer.body.length, (const char *)client.answer.body.bytes);
+    } else if (status == 0 && client.json.length == 0) {
         status = gs_cli_fail("forks", "%s returned invalid JSON", shards->url);
-    } else {
-        print(gs_slice_make(value.bytes, value.length));
+    } else if (status == 0) {
+        print(client.json);
     }
-    gs_http_client_free(client);
-    gs_buffer_close(&answer.body);
-    gs_buffer_close(&value);
+    gs_cli_client_close(&client);
     return status;
 }
 
 static void print_decided(struct gs_slice decided) {
-    print_text(decided, "origin", ": ");
-    print_text(decided, "keep", " is kept; the other branches: ");
-    print_text(decided, "others", " ");
-    print_text(decided, "importer", "\n");
+    gs_show_print_text(decided, "origin", ": ");
+    gs_show_print_text(decided, "keep", " is kept; the other branches: ");
+    gs_show_print_text(decided, "others", " ");
+    gs_show_print_text(decided, "importer", "\n");
 }
 
 static int decide(struct gs_shards *shards, const char *origin, const struct choice *choice, bool json) {
@@ -228,9 +180,7 @@ static int decide(struct gs_shards *shards, const char *origin, const struct cho
     write_member("keep", choice->keep, &body);
     write_member("importer", choice->importer, &body);
     gs_buffer_text(&body, "}");
-    int status = body.failed != 0
-                     ? gs_cli_fail("forks", "out of memory")
-                     : call(shards, "POST", path, NULL, gs_slice_make(body.bytes, body.length), json, print_decided);
+    int status = call(shards, "POST", path, NULL, &body, json, print_decided);
     gs_buffer_close(&body);
     return status;
 }
@@ -261,56 +211,47 @@ static int list(struct gs_shards *shards, const struct search *search, bool json
     }
     add_parameter("allRegions", all_regions || !json ? "true" : NULL, &path);
     gs_buffer_byte(&path, 0);
-    const int status = path.failed != 0 ? gs_cli_fail("forks", "out of memory")
-                                        : call(shards, "GET", (const char *)path.bytes, older_path,
-                                               (struct gs_slice){0}, json, print_all);
+    const int status = path.failed != 0
+                           ? gs_cli_fail("forks", "out of memory")
+                           : call(shards, "GET", (const char *)path.bytes, older_path, NULL, json, print_all);
     gs_buffer_close(&path);
     free(older_path);
     return status;
 }
 
 int gs_cli_forks(int argc, char **argv) {
-    const char *url = "http://127.0.0.1:8087";
-    const char *token_file = NULL;
-    const char *shard = NULL;
     struct choice choice = {0};
     struct search search = {0};
     const char *words[2] = {NULL, NULL};
+    struct gs_shards shards = {.command = "forks"};
+    bool json = false;
+    bool all_regions = false;
     struct gs_option options[] = {
-        {"url", &url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
-        {"token-file", &token_file, 1, 0, "file containing a JWT; decide requires scope admin"},
-        {"keep", &choice.keep, 1, 0, "decide: hash of the branch to keep (default: the lower hash)"},
-        {"others", &choice.others, 1, 0,
-         "decide: import (write them again as new events) or drop the events of the other branches"},
-        {"importer", &choice.importer, 1, 0, "decide: importing region (default: a region that has the branch)"},
-        {"reason", &choice.reason, 1, 0, "decide: reason for the decision, recorded in the event history"},
-        {"json", NULL, 1, 0, "print JSON"},
-        {"all-regions", NULL, 1, 0, "with --json: also list the lost writes of other regions, as the text does"},
-        {"actor", &search.actor, 1, 0, "list only the lost writes of this subject, such as player:ada"},
-        {"type", &search.type, 1, 0, "list only the lost writes that change an aggregate of this type"},
-        {"id", &search.id, 1, 0, "list only the lost writes that change an aggregate with this id"},
-        {"offset", &search.offset, 1, 0, "number of lost writes to skip"},
-        {"shard", &shard, 1, 0, GS_SHARD_HELP_ONE},
-        {NULL, NULL, 0, 0, NULL},
+        gs_option_url(&shards, GS_URL_HELP),
+        gs_option_token_file(&shards, GS_TOKEN_HELP "; decide requires scope admin"),
+        {"keep", "decide: hash of the branch to keep (default: the lower hash)", .value = &choice.keep},
+        {"others", "decide: import (write them again as new events) or drop the events of the other branches",
+         .value = &choice.others},
+        {"importer", "decide: importing region (default: a region that has the branch)", .value = &choice.importer},
+        {"reason", "decide: reason for the decision, recorded in the event history", .value = &choice.reason},
+        gs_option_json(&json),
+        {"all-regions", "with --json: also list the lost writes of other regions, as the text does",
+         .flag = &all_regions},
+        {"actor", "list only the lost writes of this subject, such as player:ada", .value = &search.actor},
+        {"type", "list only the lost writes that change an aggregate of this type", .value = &search.type},
+        {"id", "list only the lost writes that change an aggregate with this id", .value = &search.id},
+        {"offset", "number of lost writes to skip", .value = &search.offset},
+        gs_option_shard(&shards, GS_SHARD_HELP_ONE),
+        {0},
     };
-    uint32_t count = 0;
-    int parsed = gs_options_parse("forks", "[decide ORIGIN --others import|drop --reason TEXT] [--url URL] …", argc,
-                                  argv, options, words, 2, &count);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
+    const uint32_t count = gs_options_parse("forks", "[decide ORIGIN --others import|drop --reason TEXT] [--url URL] …",
+                                            argc, argv, options, words, 2);
     bool decides = count == 2 && strcmp(words[0], "decide") == 0;
     if (count > 0 && !decides) {
         return gs_cli_usage("forks", "expected no arguments, or decide ORIGIN");
     }
-    struct gs_buffer token = {0};
-    bool json = options[6].count > 0;
-    if (gs_region_token("forks", token_file, &token) != 0) {
+    if (!gs_connection_read_token(&shards)) {
         return 1;
     }
-    struct gs_shards shards = {.command = "forks", .url = url, .token = (const char *)token.bytes, .option = shard};
-    int status =
-        decides ? decide(&shards, words[1], &choice, json) : list(&shards, &search, json, options[7].count > 0);
-    gs_buffer_close(&token);
-    return status;
+    return decides ? decide(&shards, words[1], &choice, json) : list(&shards, &search, json, all_regions);
 }

@@ -1,8 +1,9 @@
 #include "node/cli/http_client.h"
 
+#include "node/base/items.h"
 #include "node/runtime/config/url.h"
 
-#include <globalstate/json.h>
+#include <globalstate/json_response.h>
 
 #include <curl/curl.h>
 #include <pthread.h>
@@ -166,6 +167,15 @@ int gs_http_client_call(struct gs_http_client *client, const char *method, const
     return perform(client, idempotency_key != NULL ? &first : first.next, answer, problem);
 }
 
+int gs_http_client_json(struct gs_http_client *client, const char *method, const char *path, struct gs_slice body,
+                        struct gs_http_answer *answer, struct gs_buffer *value, struct gs_problem *problem) {
+    int error = gs_http_client_call(client, method, path, body, NULL, answer, problem);
+    value->length = 0;
+    error = error != 0 ? error : gs_json_parse_response(gs_contents_of(&answer->body), value, problem);
+    value->length = error == 0 ? value->length : 0;
+    return error;
+}
+
 const char *gs_http_client_header(struct gs_http_client *client, const char *name) {
     struct curl_header *header = NULL;
     return curl_easy_header(client->curl, name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK ? header->value : NULL;
@@ -176,10 +186,7 @@ void gs_http_answer_refusal(const struct gs_http_answer *answer, char *ret_text,
     struct gs_slice detail = {0};
     const char *text = answer->body.length > 0 ? (const char *)answer->body.bytes : "";
     if (gs_json_parse(text, answer->body.length, 8, &value, NULL) == 0) {
-        struct gs_slice member = gs_map_get(gs_slice_make(value.bytes, value.length), "detail");
-        struct gs_reader reader;
-        gs_reader_init(&reader, member.bytes, member.length);
-        detail = gs_value_kind(member) == GS_KIND_STR ? gs_read_str(&reader, member.length) : detail;
+        detail = gs_map_text(gs_contents_of(&value), "detail");
     }
     detail = detail.length > 0 ? detail : gs_slice_make(text, answer->body.length);
     snprintf(ret_text, size, "%ld: %.*s", answer->status, (int)detail.length, (const char *)detail.bytes);

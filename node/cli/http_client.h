@@ -34,6 +34,11 @@ struct gs_http_answer {
 int gs_http_client_call(struct gs_http_client *client, const char *method, const char *path, struct gs_slice body,
                         const char *idempotency_key, struct gs_http_answer *answer, struct gs_problem *problem);
 
+/* Sends a request, and replaces `value` with the JSON response of any status, as a canonical value. If there is no
+ * response or it is not JSON, it returns an error, and `value` is empty. */
+int gs_http_client_json(struct gs_http_client *client, const char *method, const char *path, struct gs_slice body,
+                        struct gs_http_answer *answer, struct gs_buffer *value, struct gs_problem *problem);
+
 /* True if the same request may do better in a moment: there was no answer, or the node has no room for it now. */
 bool gs_http_may_try_again(int error, long status);
 

@@ -13,15 +13,11 @@ int gs_cli_keygen(int argc, char **argv) {
     const char *region = NULL;
     const char *out = NULL;
     struct gs_option options[] = {
-        {"region", &region, 1, 0, "region name (required)"},
-        {"out", &out, 1, 0, "key file to create; never overwritten (required)"},
-        {NULL, NULL, 0, 0, NULL},
+        {"region", "region name (required)", .value = &region},
+        {"out", "key file to create; never overwritten (required)", .value = &out},
+        {0},
     };
-    uint32_t words;
-    int parsed = gs_options_parse("keygen", "--region NAME --out FILE", argc, argv, options, NULL, 0, &words);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
+    gs_options_parse("keygen", "--region NAME --out FILE", argc, argv, options, NULL, 0);
     if (region == NULL || out == NULL) {
         return gs_cli_usage("keygen", "--region and --out are required");
     }

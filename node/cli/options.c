@@ -26,46 +26,47 @@ static struct gs_option *find(struct gs_option *options, const char *name) {
     return NULL;
 }
 
-int gs_options_parse(const char *command, const char *synopsis, int argc, char **argv, struct gs_option *options,
-                     const char **words, uint32_t word_max, uint32_t *word_count) {
-    *word_count = 0;
+uint32_t gs_options_parse(const char *command, const char *synopsis, int argc, char **argv, struct gs_option *options,
+                          const char **words, uint32_t word_max) {
+    uint32_t word_count = 0;
     for (int i = 0; i < argc; i++) {
         if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {
             print_help(command, synopsis, options);
-            return 1;
+            exit(0);
         }
         if (strncmp(argv[i], "--", 2) != 0) {
-            if (*word_count == word_max) {
-                gs_cli_usage(command, "unexpected argument \"%s\"", argv[i]);
-                return -1;
+            if (word_count == word_max) {
+                exit(gs_cli_usage(command, "unexpected argument \"%s\"", argv[i]));
             }
-            words[(*word_count)++] = argv[i];
+            words[word_count++] = argv[i];
             continue;
         }
         struct gs_option *option = find(options, argv[i] + 2);
-        if (option == NULL || option->count == option->max) {
-            gs_cli_usage(command,
-                         option == NULL ? "unknown flag %s; --help lists the flags" : "%s is specified too many times",
-                         argv[i]);
-            return -1;
+        if (option == NULL || option->given == (option->count != NULL ? option->max : 1)) {
+            exit(gs_cli_usage(
+                command, option == NULL ? "unknown flag %s; --help lists the flags" : "%s is specified too many times",
+                argv[i]));
         }
-        if (option->values != NULL) {
-            if (i + 1 == argc) {
-                gs_cli_usage(command, "%s needs a value", argv[i]);
-                return -1;
-            }
-            option->values[option->count] = argv[++i];
+        if (option->flag != NULL) {
+            *option->flag = true;
+        } else if (i + 1 < argc) {
+            option->value[option->given] = argv[++i];
+        } else {
+            exit(gs_cli_usage(command, "%s needs a value", argv[i]));
         }
-        option->count++;
+        option->given++;
+        if (option->count != NULL) {
+            *option->count = option->given;
+        }
     }
-    return 0;
+    return word_count;
 }
 
 bool gs_option_is_given(const struct gs_option *options, const char *name) {
     while (options->name != NULL && strcmp(options->name, name) != 0) {
         options++;
     }
-    return options->count > 0;
+    return options->given > 0;
 }
 
 bool gs_option_number(const char *command, const char *name, const char *text, uint64_t least, uint64_t most,

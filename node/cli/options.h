@@ -5,19 +5,25 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* An option names the variable that receives it, in either `flag` or `value`. If the option is absent, the variable
+ * keeps its default. */
 struct gs_option {
-    const char *name;    /* without the dashes */
-    const char **values; /* where values go, in order; NULL for a switch */
-    uint32_t max;        /* how many there may be */
-    uint32_t count;      /* how many there were */
+    const char *name; /* without the dashes */
     const char *help;
+    bool *flag;           /* is set by a switch */
+    const char **value;   /* an array if the option is repeatable */
+    uint32_t max, *count; /* only if it is repeatable: the array's capacity, and the number of values */
+    uint32_t given;       /* the parser's count of occurrences */
 };
 
-/* Parses the arguments. 0; 1 after --help was printed; -1 after what is wrong was said on stderr. Words without dashes
- * go to `words`
- * (`*word_count` of them, at most `word_max`). The last option has a NULL name. */
-int gs_options_parse(const char *command, const char *synopsis, int argc, char **argv, struct gs_option *options,
-                     const char **words, uint32_t word_max, uint32_t *word_count);
+static inline struct gs_option gs_option_json(bool *flag) {
+    return (struct gs_option){"json", "print JSON", .flag = flag};
+}
+
+/* Parses the arguments, stores up to `word_max` words without dashes in `words`, and returns their number. The last
+ * option is zeroed. It ends the process with status 0 after --help, and with status 2 after reporting a mistake. */
+uint32_t gs_options_parse(const char *command, const char *synopsis, int argc, char **argv, struct gs_option *options,
+                          const char **words, uint32_t word_max);
 
 /* True if the option `name` was on the command line. */
 bool gs_option_is_given(const struct gs_option *options, const char *name);

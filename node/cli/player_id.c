@@ -9,13 +9,9 @@
 #include <string.h>
 
 int gs_cli_player_id(int argc, char **argv) {
-    struct gs_option options[] = {{NULL, NULL, 0, 0, NULL}};
+    struct gs_option options[] = {{0}};
     const char *sub = NULL;
-    uint32_t words = 0;
-    const int parsed = gs_options_parse("player-id", "SUB", argc, argv, options, &sub, 1, &words);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
+    const uint32_t words = gs_options_parse("player-id", "SUB", argc, argv, options, &sub, 1);
     if (words != 1 || sub[0] == '\0' || !gs_utf8_valid(sub, strlen(sub))) {
         return gs_cli_usage("player-id", "specify the sub claim of a player's token in UTF-8, such as 'auth0|ada'");
     }

@@ -34,7 +34,8 @@ void gs_region_health(struct gs_region_view *region);
 /* A member of the answer, or of an object in it ("vector" / "eu-west"); the empty slice if it is not there. */
 struct gs_slice gs_region_member(const struct gs_region_view *region, const char *name);
 
-/* The token in `file`, or NULL for no file: 0, or an error that was said on stderr. Free with gs_buffer_close. */
-int gs_region_token(const char *command, const char *file, struct gs_buffer *ret_token);
+/* Sends any GET with gs_http_client_json. Returns the HTTP status, or 0 if there is no response. */
+long gs_region_fetch(const struct gs_region_view *region, const char *path, struct gs_buffer *value,
+                     struct gs_problem *problem);
 
 #endif

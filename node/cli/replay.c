@@ -4,6 +4,7 @@
 #include "node/base/clock.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
+#include "node/cli/connection.h"
 #include "node/cli/convergence.h"
 #include "node/cli/lanes.h"
 #include "node/cli/options.h"
@@ -17,19 +18,16 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 
 enum { CONNECTIONS_MAX = 256, BATCH_MAX = 1000 };
 
 struct replay {
     const char *urls[GS_REGIONS_MAX];
     uint32_t url_count;
-    struct gs_buffer token;
+    struct gs_shards shards;
     struct gs_region_view *regions;
     struct gs_trace trace;
-    struct gs_shard shard; /* that is being replayed */
     uint64_t settle_ms;
     bool json;
 };
@@ -38,31 +36,24 @@ struct replay {
  */
 static int read_state(struct replay *replay, uint32_t region, const struct gs_trace_key *key,
                       struct gs_buffer *ret_shown) {
-    struct gs_http_answer answer = {0};
-    struct gs_problem problem = {0};
     struct gs_buffer path = {0};
     struct gs_buffer value = {0};
     gs_buffer_printf(&path, "/state/%s/%s", key->type, key->id);
     gs_buffer_byte(&path, '\0');
-    int error = path.failed;
-    if (error == 0) {
-        error = gs_http_client_call(replay->regions[region].client, "GET", (const char *)path.bytes,
-                                    (struct gs_slice){0}, NULL, &answer, &problem);
-    }
-    if (error == 0 && answer.status == 200) {
-        error = gs_json_parse((const char *)answer.body.bytes, answer.body.length, GS_VALUE_DEPTH_MAX + 4, &value,
-                              &problem);
+    const long status =
+        path.failed == 0 ? gs_region_fetch(&replay->regions[region], (const char *)path.bytes, &value, NULL) : 0;
+    const int error = status == 0 || (status == 200 && value.length == 0) ? GS_EIO : 0;
+    if (status == 200) {
         static const char *const compared[] = {"version", "vectorClock", "state", "conflicts"};
         for (size_t i = 0; error == 0 && i < sizeof compared / sizeof compared[0]; i++) {
             struct gs_slice member = gs_map_get(gs_slice_make(value.bytes, value.length), compared[i]);
             gs_buffer_append(ret_shown, member.bytes, member.length);
         }
     } else if (error == 0) {
-        gs_buffer_printf(ret_shown, "status %ld", answer.status);
+        gs_buffer_printf(ret_shown, "status %ld", status);
     }
     gs_buffer_close(&path);
     gs_buffer_close(&value);
-    gs_buffer_close(&answer.body);
     return error != 0 ? error : ret_shown->failed;
 }
 
@@ -106,7 +97,7 @@ static void print_result(const struct replay *replay, const struct gs_lanes_resu
     if (replay->json) {
         struct gs_buffer out = {0};
         gs_json_object(&out, NULL);
-        gs_shard_write_member(replay->shard, &out);
+        gs_shard_write_member(replay->shards.current, &out);
         gs_json_uint(&out, "sent", result->sent);
         gs_json_uint(&out, "refused", result->refused);
         gs_json_uint(&out, "retries", result->retries);
@@ -123,7 +114,7 @@ static void print_result(const struct replay *replay, const struct gs_lanes_resu
         gs_cli_print_line(stdout, &out);
         return;
     }
-    gs_shard_print_label(replay->shard);
+    gs_shard_print_label(replay->shards.current);
     gs_print(
         "sent %llu events in %.1f s = %.0f events/s over %u regions; request p50 %.2f ms, p99 %.2f ms, max %.1f ms",
         (unsigned long long)result->sent, seconds, rate, replay->url_count, result->p50_ms, result->p99_ms,
@@ -168,10 +159,10 @@ static int open_regions(struct replay *replay) {
     }
     for (uint32_t i = 0; i < replay->url_count; i++) {
         struct gs_region_view *region = &replay->regions[i];
-        if (gs_region_open(region, replay->urls[i], (const char *)replay->token.bytes) != 0) {
+        if (gs_region_open(region, replay->urls[i], replay->shards.token) != 0) {
             return gs_cli_fail("replay", "out of memory");
         }
-        gs_http_client_name_shard(region->client, replay->shard);
+        gs_http_client_name_shard(region->client, replay->shards.current);
         if (gs_region_refresh(region) != 0) {
             return gs_cli_fail("replay", "%s", region->problem.detail);
         }
@@ -192,10 +183,9 @@ static void close_shard(struct replay *replay) {
 struct wanted {
     struct gs_replay_store store;
     const char *path;
-    const char *token_file;
     const char *batch, *connections, *limit, *settle;
     uint64_t batch_events, connection_count, event_limit, settle_s;
-    const char *run_id, *shard;
+    const char *run_id;
     bool retry;
 };
 
@@ -207,66 +197,54 @@ static bool read_numbers(struct wanted *wanted) {
            gs_option_number("replay", "settle", wanted->settle, 1, 86400, &wanted->settle_s);
 }
 
-/* 0 to go on, 1 when help was asked for, -1 when the command line is wrong (which was said). */
+/* Returns an exit status. */
 static int check_store(const struct wanted *wanted, const struct replay *replay) {
     if (wanted->path != NULL || replay->url_count > 0) {
-        gs_cli_usage("replay", "--from-store cannot be used with a trace or --url");
-        return -1;
+        return gs_cli_usage("replay", "--from-store cannot be used with a trace or --url");
     }
     if (wanted->store.into == NULL || wanted->store.trust_file == NULL) {
-        gs_cli_usage("replay", "--from-store needs --into and --trust");
-        return -1;
+        return gs_cli_usage("replay", "--from-store needs --into and --trust");
     }
     return 0;
 }
 
 static int read_command_line(int argc, char **argv, struct wanted *wanted, struct replay *replay) {
     struct gs_option options[] = {
-        {"url", replay->urls, GS_REGIONS_MAX, 0, "node URL; repeat for each region (required)"},
-        {"token-file", &wanted->token_file, 1, 0, "file containing a JWT"},
-        {"batch", &wanted->batch, 1, 0, "events per request (default 1)"},
-        {"connections", &wanted->connections, 1, 0, "keep-alive connections per region (default 4)"},
-        {"limit", &wanted->limit, 1, 0, "send only the first N events"},
-        {"settle", &wanted->settle, 1, 0, "seconds to wait for convergence (default 60)"},
-        {"run-id", &wanted->run_id, 1, 0,
-         "name of the run; a run repeated under the same name within 24 hours is applied once"},
-        {"from-store", &wanted->store.from, 1, 0, "replay the log of this stopped node's store instead of a trace"},
-        {"into", &wanted->store.into, 1, 0,
-         "with --from-store: empty destination store; the two states are compared byte for byte"},
-        {"trust", &wanted->store.trust_file, 1, 0, "with --from-store: trust file"},
-        {"retry", NULL, 1, 0, "retry after a lost connection or a 503, with the same Idempotency-Key"},
-        {"json", NULL, 1, 0, "print JSON"},
-        {"shard", &wanted->shard, 1, 0,
-         "with shards: send only the events of this shard (default: each shard in turn, through the routers)"},
-        {"move-homes", NULL, 1, 0, GS_MOVE_HOMES_HELP},
-        {NULL, NULL, 0, 0, NULL},
+        gs_option_urls(replay->urls, GS_REGIONS_MAX, &replay->url_count, "node URL; repeat for each region (required)"),
+        gs_option_token_file(&replay->shards, GS_TOKEN_HELP),
+        {"batch", "events per request (default 1)", .value = &wanted->batch},
+        {"connections", "keep-alive connections per region (default 4)", .value = &wanted->connections},
+        {"limit", "send only the first N events", .value = &wanted->limit},
+        {"settle", "seconds to wait for convergence (default 60)", .value = &wanted->settle},
+        {"run-id", "name of the run; a run repeated under the same name within 24 hours is applied once",
+         .value = &wanted->run_id},
+        {"from-store", "replay the log of this stopped node's store instead of a trace", .value = &wanted->store.from},
+        {"into", "with --from-store: empty destination store; the two states are compared byte for byte",
+         .value = &wanted->store.into},
+        {"trust", "with --from-store: trust file", .value = &wanted->store.trust_file},
+        {"retry", "retry after a lost connection or a 503, with the same Idempotency-Key", .flag = &wanted->retry},
+        gs_option_json(&replay->json),
+        gs_option_shard(
+            &replay->shards,
+            "with shards: send only the events of this shard (default: each shard in turn, through the routers)"),
+        gs_option_move_homes(),
+        {0},
     };
-    uint32_t words = 0;
-    int parsed = gs_options_parse("replay", "TRACE --url URL… [--token-file FILE] …", argc, argv, options,
-                                  &wanted->path, 1, &words);
-    if (parsed != 0) {
-        return parsed;
-    }
-    if (gs_option_is_given(options, "move-homes")) {
-        gs_sender_move_homes();
-    }
-    replay->url_count = options[0].count;
-    wanted->retry = options[10].count > 0;
-    replay->json = options[11].count > 0;
+    gs_options_parse("replay", "TRACE --url URL… [--token-file FILE] …", argc, argv, options, &wanted->path, 1);
     wanted->store.json = replay->json;
     if (wanted->store.from != NULL) {
         return check_store(wanted, replay);
     }
     if (wanted->path == NULL || replay->url_count == 0) {
-        gs_cli_usage("replay", "a trace and at least one --url are required");
-        return -1;
+        return gs_cli_usage("replay", "a trace and at least one --url are required");
     }
-    return read_numbers(wanted) ? 0 : -1;
+    return read_numbers(wanted) ? 0 : 2;
 }
 
 static int replay_shard(struct replay *replay, const struct wanted *wanted) {
     struct gs_problem problem = {0};
-    if (gs_trace_read(wanted->path, (uint32_t)wanted->event_limit, replay->shard, &replay->trace, &problem) != 0) {
+    if (gs_trace_read(wanted->path, (uint32_t)wanted->event_limit, replay->shards.current, &replay->trace, &problem) !=
+        0) {
         return gs_cli_fail("replay", "%s", problem.detail);
     }
     int status = open_regions(replay);
@@ -277,50 +255,45 @@ static int replay_shard(struct replay *replay, const struct wanted *wanted) {
         .trace = &replay->trace,
         .urls = replay->urls,
         .url_count = replay->url_count,
-        .token = (const char *)replay->token.bytes,
+        .token = replay->shards.token,
         .connections = (uint32_t)wanted->connection_count,
         .batch = (uint32_t)wanted->batch_events,
         .run_id = wanted->run_id,
         .retry = wanted->retry,
         .json = replay->json,
-        .shard = replay->shard,
+        .shard = replay->shards.current,
     };
     return run(replay, &lanes);
 }
 
 static int replay_trace(struct replay *replay, const struct wanted *wanted) {
-    if (gs_region_token("replay", wanted->token_file, &replay->token) != 0) {
+    if (!gs_connection_read_token(&replay->shards)) {
         return 1;
     }
-    struct gs_shards shards = {.command = "replay",
-                               .url = replay->urls[0],
-                               .token = (const char *)replay->token.bytes,
-                               .option = wanted->shard};
+    struct gs_shards *shards = &replay->shards;
+    shards->url = replay->urls[0];
     struct stat file;
-    int status = gs_shards_select_all(&shards);
-    if (status == 0 && gs_shards_are_several(&shards) && stat(wanted->path, &file) == 0 && !S_ISREG(file.st_mode)) {
+    int status = gs_shards_select_all(shards);
+    if (status == 0 && gs_shards_are_several(shards) && stat(wanted->path, &file) == 0 && !S_ISREG(file.st_mode)) {
         return gs_cli_usage("replay", "%s is read once for each shard, so it must be a regular file", wanted->path);
     }
-    while (status == 0 && gs_shards_next(&shards)) {
-        replay->shard = shards.current;
-        gs_shards_record(&shards, replay_shard(replay, wanted));
+    while (status == 0 && gs_shards_next(shards)) {
+        gs_shards_record(shards, replay_shard(replay, wanted));
         close_shard(replay);
     }
-    return status != 0 ? status : gs_shards_finish(&shards, "--shard replays a single shard");
+    return status != 0 ? status : gs_shards_finish(shards, "--shard replays a single shard");
 }
 
 int gs_cli_replay(int argc, char **argv) {
-    struct replay replay = {0};
+    struct replay replay = {.shards.command = "replay"};
     struct wanted wanted = {.batch = "1", .connections = "4", .limit = "0", .settle = "60"};
     int parsed = read_command_line(argc, argv, &wanted, &replay);
     if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
+        return parsed;
     }
     if (wanted.store.from != NULL) {
         return gs_replay_store(&wanted.store);
     }
     replay.settle_ms = wanted.settle_s * 1000;
-    int status = replay_trace(&replay, &wanted);
-    gs_buffer_close(&replay.token);
-    return status;
+    return replay_trace(&replay, &wanted);
 }

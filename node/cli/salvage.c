@@ -13,7 +13,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 struct task {
     const char *url, *data_dir, *cluster;
@@ -122,21 +121,17 @@ int gs_cli_salvage(int argc, char **argv) {
     const char *rejected = NULL;
     struct task task = {.cluster = "globalstate"};
     struct gs_option options[] = {
-        {"store", &task.url, 1, 0, "store, in DATABASE_URL format (required)"},
-        {"data-dir", &task.data_dir, 1, 0, "the node's GS_DATA_DIR (required)"},
-        {"trust", &trust_file, 1, 0, "trust file (required)"},
-        {"cluster", &task.cluster, 1, 0, "cluster name (default globalstate)"},
-        {"yes", NULL, 1, 0, "truncate the log (default: only list the affected records)"},
-        {"rejected", &rejected, 1, 0, "the batch that peers reject; it and later writes are written again"},
-        {NULL, NULL, 0, 0, NULL},
+        {"store", "store, in DATABASE_URL format (required)", .value = &task.url},
+        {"data-dir", "the node's GS_DATA_DIR (required)", .value = &task.data_dir},
+        {"trust", "trust file (required)", .value = &trust_file},
+        {"cluster", "cluster name (default globalstate)", .value = &task.cluster},
+        {"yes", "truncate the log (default: only list the affected records)", .flag = &task.yes},
+        {"rejected", "the batch that peers reject; it and later writes are written again", .value = &rejected},
+        {0},
     };
-    uint32_t words;
-    int parsed = gs_options_parse(
-        "salvage", "--store URL --data-dir DIR --trust FILE [--cluster NAME] [--rejected ORIGIN:SEQ] [--yes]", argc,
-        argv, options, NULL, 0, &words);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
+    gs_options_parse("salvage",
+                     "--store URL --data-dir DIR --trust FILE [--cluster NAME] [--rejected ORIGIN:SEQ] [--yes]", argc,
+                     argv, options, NULL, 0);
     if (task.url == NULL || task.data_dir == NULL || trust_file == NULL) {
         return gs_cli_usage("salvage", "--store, --data-dir and --trust are required");
     }
@@ -144,6 +139,5 @@ int gs_cli_salvage(int argc, char **argv) {
         return gs_cli_usage("salvage",
                             "--rejected must be ORIGIN:SEQ, the origin and firstSeq in a peer's GET /quarantine");
     }
-    task.yes = options[4].count > 0;
     return run(&task, trust_file);
 }

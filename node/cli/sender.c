@@ -2,6 +2,7 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
+#include "node/cli/request.h"
 
 #include <stdlib.h>
 
@@ -27,8 +28,10 @@ struct gs_sender {
 
 static bool moves_homes;
 
-void gs_sender_move_homes(void) {
-    moves_homes = true;
+struct gs_option gs_option_move_homes(void) {
+    return (struct gs_option){"move-homes",
+                              "move the homes of the written aggregates to the region, instead of borrowing them",
+                              .flag = &moves_homes};
 }
 
 int gs_sender_send(struct gs_sender_connection *connection, const struct gs_sender_request *request) {
@@ -48,7 +51,7 @@ int gs_sender_send(struct gs_sender_connection *connection, const struct gs_send
         if (!retries || gs_mono_ms() >= deadline_ms) {
             return connection->error;
         }
-        nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
+        gs_cli_pause(PAUSE_MS);
     }
 }
 

@@ -5,6 +5,7 @@
 #define GS_NODE_CLI_SENDER_H
 
 #include "node/cli/http_client.h"
+#include "node/cli/options.h"
 
 /* A connection, with the outcome of its last attempt. */
 struct gs_sender_connection {
@@ -26,9 +27,8 @@ struct gs_sender_request {
     void *context;
 };
 
-/* Makes all later requests of this process move homes instead of borrowing them. Call it before any thread starts. */
-void gs_sender_move_homes(void);
-#define GS_MOVE_HOMES_HELP "move the homes of the written aggregates to the region, instead of borrowing them"
+/* The option --move-homes makes all requests of this process move homes instead of borrowing them. */
+struct gs_option gs_option_move_homes(void);
 
 /* Sends a request, and retries it for up to two minutes. It borrows homes, so that a command which writes many
  * aggregates does not collect their homes in one region. Returns `connection->error`. */

@@ -1,9 +1,11 @@
 #include "node/cli/shards.h"
 
+#include "node/base/items.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/http_client.h"
 #include "node/cli/options.h"
+#include "node/cli/show.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -11,7 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { PROBE_S = 3, TIMEOUT_S = 30, RESPONSE_DEPTH = 8, ATTEMPTS = 15 /* of 20 s each */, REFUSAL_MAX = 512 };
+enum { PROBE_S = 3, TIMEOUT_S = 30 };
 
 /* What one response reveals about the deployment. */
 struct probe {
@@ -25,20 +27,16 @@ static int send_probe(struct gs_http_client *client, const char *path, struct pr
     struct gs_http_answer answer = {0};
     struct gs_buffer value = {0};
     struct probe probe = {0};
-    int error = gs_http_client_call(client, "GET", path, (struct gs_slice){0}, NULL, &answer, problem);
+    struct gs_problem cause = {0};
+    (void)gs_http_client_json(client, "GET", path, (struct gs_slice){0}, &answer, &value, &cause);
+    const int error = answer.status == 0 ? gs_problem_set(problem, cause.code, "", "%s", cause.detail) : 0;
     const char *header = error == 0 ? gs_http_client_header(client, "Shard") : NULL;
     if (header != NULL && gs_shard_parse(gs_slice_make(header, strlen(header)), &probe.node)) {
         probe.count = probe.node.count;
     } else if (error == 0 && answer.status >= 400) {
-        struct gs_reader reader;
-        const bool is_json =
-            answer.body.length > 0 &&
-            gs_json_parse((const char *)answer.body.bytes, answer.body.length, RESPONSE_DEPTH, &value, NULL) == 0;
-        const struct gs_slice document = gs_slice_make(value.bytes, is_json ? value.length : 0);
-        const struct gs_slice shards = gs_map_get(document, "shards");
-        gs_reader_init(&reader, shards.bytes, shards.length);
-        probe.count = shards.length > 0 ? gs_read_u32(&reader, GS_SHARDS_MAX) : 0;
-        probe.count = reader.error == 0 ? probe.count : 0;
+        const struct gs_slice document = gs_contents_of(&value);
+        const uint64_t count = gs_show_number(document, "shards");
+        probe.count = count <= GS_SHARDS_MAX ? (uint32_t)count : 0;
         const bool is_from_node = gs_map_text(document, "status").length > 0; /* a problem's status is a number */
         probe.is_unavailable = probe.count == 0 && !is_from_node && answer.status >= 502 && answer.status <= 504;
     }
@@ -170,39 +168,6 @@ bool gs_shards_next(struct gs_shards *shards) {
     shards->visited = has_next ? shards->visited + 1 : 0;
     gs_cli_report_shard(has_next ? shards->current : (struct gs_shard){0});
     return has_next;
-}
-
-int gs_shards_call(const struct gs_shards *shards, const char *method, const char *path, const char *body,
-                   struct gs_buffer *ret_value) {
-    struct gs_http_client *client = gs_http_client_new(shards->url, shards->token);
-    struct gs_http_answer answer = {0};
-    struct gs_problem problem = {0};
-    char refusal[REFUSAL_MAX] = "";
-    gs_http_client_name_shard(client, shards->current);
-    int error = client != NULL ? 0 : GS_ENOMEM;
-    for (int i = 0; error == 0 && (i == 0 || (answer.status == 504 && i < ATTEMPTS)); i++) {
-        if (i > 0) {
-            (void)gs_cli_fail(shards->command, "still waiting: %s", refusal);
-        }
-        gs_buffer_close(&answer.body);
-        answer = (struct gs_http_answer){0};
-        error = gs_http_client_call(client, method, path, gs_slice_make(body, strlen(body)), NULL, &answer, &problem);
-        if (error == 0 && answer.status != 200) {
-            gs_http_answer_refusal(&answer, refusal, sizeof refusal);
-        }
-    }
-    const char *reason = NULL;
-    if (error != 0) {
-        reason = problem.detail[0] != '\0' ? problem.detail : gs_error_message(error);
-    } else if (answer.status != 200) {
-        reason = refusal;
-    } else if (gs_json_parse((const char *)answer.body.bytes, answer.body.length, RESPONSE_DEPTH, ret_value, NULL) !=
-               0) {
-        reason = "the response is not JSON";
-    }
-    gs_buffer_close(&answer.body);
-    gs_http_client_free(client);
-    return reason != NULL ? gs_cli_fail(shards->command, "%s: %s", shards->url, reason) : 0;
 }
 
 void gs_shards_record(struct gs_shards *shards, int status) {

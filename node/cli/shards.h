@@ -1,10 +1,10 @@
 /* Determines which shards a command covers, and visits them. A deployment without shards counts as one shard whose
  * `count` is 0, so a command has the same code for both:
  *
- *     struct gs_shards shards = {.command = "ban", .url = url, .token = token, .option = value_of_the_flag};
+ *     struct gs_shards shards = {.command = "ban"};     (connection.h adds the URL, the token and --shard)
  *     int status = gs_shards_select_all(&shards);
  *     while (status == 0 && gs_shards_next(&shards)) {
- *         gs_shards_record(&shards, ban_in(shards.current));     (which calls gs_http_client_name_shard)
+ *         gs_shards_record(&shards, gs_cli_request(&client, …));
  *     }
  *     return status != 0 ? status : gs_shards_finish(&shards, GS_SHARDS_REPEAT);
  *
@@ -17,8 +17,6 @@
 #include <globalstate/error.h>
 #include <globalstate/memory.h>
 
-#define GS_SHARD_HELP_ALL "with shards: cover only this shard (default: all shards, through the router)"
-#define GS_SHARD_HELP_ONE "with shards: the shard to use; required if --url is the router"
 #define GS_SHARD_IMPLIED "the id determines the shard; omit --shard"
 #define GS_SHARDS_REPEAT "it is safe to run the same command again"
 
@@ -34,11 +32,11 @@ struct gs_layout {
 int gs_layout_read(const char *url, const char *token, uint32_t timeout_s, struct gs_layout *ret_layout,
                    struct gs_problem *problem);
 
-/* An iterator over the shards that a command covers. The caller sets the first four members, which are borrowed, and
+/* An iterator over the shards that a command covers. The caller sets the first five members, which are borrowed, and
  * zeroes the others. */
 struct gs_shards {
     const char *command, *url, *token;
-    const char *option; /* the value of --shard, or NULL */
+    const char *token_file, *option; /* the values of --token-file and --shard, or NULL */
 
     uint32_t count;          /* the number of shards in the deployment, or 0 without shards */
     uint32_t first, end;     /* the range of selected shards; `end` is exclusive */
@@ -66,11 +64,6 @@ static inline bool gs_shards_are_several(const struct gs_shards *shards) {
 /* Advances `current` to the next selected shard, which error messages then name. After the last shard it returns false,
  * and the next call starts again. */
 bool gs_shards_next(struct gs_shards *shards);
-/* Sends an idempotent request to the shard being visited, and repeats it for five minutes while the node responds with
- * 504. Returns an exit status, and prints the reason if it is not 0. Otherwise `ret_value` has the response as a
- * canonical value. The caller closes it in both cases. */
-int gs_shards_call(const struct gs_shards *shards, const char *method, const char *path, const char *body,
-                   struct gs_buffer *ret_value);
 /* Records the command's exit status for the shard being visited, `shards->current`. */
 void gs_shards_record(struct gs_shards *shards, int status);
 /* Returns the exit status. If one of several shards has failed, it prints which ones succeeded and which ones failed,

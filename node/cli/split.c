@@ -1,6 +1,7 @@
 /* globalstate split: divides a cluster into more shards. node/split implements the steps. */
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
+#include "node/cli/connection.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/cli/split_check.h"
@@ -111,7 +112,7 @@ static int gather_settings(int argc, char **argv, const struct gs_option *option
             argv[count++] = flag;
             argv[count++] = value;
             i++;
-        } else if (option->values != NULL) {
+        } else if (option->value != NULL) {
             i++;
         }
     }
@@ -147,44 +148,37 @@ static int parse_step(const char *seal, const char *become, bool renames, struct
 int gs_cli_split(int argc, char **argv) {
     struct task task = {.name = NULL};
     const char *seal = NULL, *become = NULL;
-    struct gs_split_check_options check = {.count = NULL};
-    enum { CHECK = RENAME + 1, JSON };
+    struct gs_split_check_options check = {.shards.command = "split"};
+    bool unseals = false;
+    bool renames = false;
     struct gs_option options[] = {
-        [SEAL] = {"seal", &seal, 1, 0, "seal a stopped region's store for a split into this number of shards"},
-        [BECOME] = {"become", &become, 1, 0, "make a sealed store, or a copy of one, the shard J/M"},
-        [UNSEAL] = {"unseal", NULL, 1, 0, "cancel the split; safe only before any successor has started"},
-        [RENAME] = {"rename", NULL, 1, 0, "give a stopped successor the split name that the other regions use"},
-        [CHECK] = {"check", &check.count, 1, 0,
-                   "preview a split into this number of shards; exit with 1 if recent events or pending timers would "
-                   "span shards, or 2 on errors"},
-        [JSON] = {"json", NULL, 1, 0, "with --check: print JSON"},
-        {"url", &check.url, 1, 0, "with --check: a running node, or the router (default http://127.0.0.1:8087)"},
-        {"token-file", &check.token_file, 1, 0,
-         "with --check: file containing a JWT that can read all states and events"},
-        {"events", &check.events, 1, 0,
-         "with --check: how many of each shard's newest events to examine (default 100000)"},
-        {"split", &task.name, 1, 0, "name of the split, which the first region's --seal printed"},
-        {"store", &task.store, 1, 0, "the store (default: DATABASE_URL, else globalstate.db in the data directory)"},
-        {"data-dir", &task.data_dir, 1, 0, "the node's data directory (default: GS_DATA_DIR, else ./data)"},
-        {NULL, NULL, 0, 0, NULL},
+        {"seal", "seal a stopped region's store for a split into this number of shards", .value = &seal},
+        {"become", "make a sealed store, or a copy of one, the shard J/M", .value = &become},
+        {"unseal", "cancel the split; safe only before any successor has started", .flag = &unseals},
+        {"rename", "give a stopped successor the split name that the other regions use", .flag = &renames},
+        {"check",
+         "preview a split into this number of shards; exit with 1 if recent events or pending timers would "
+         "span shards, or 2 on errors",
+         .value = &check.count},
+        {"json", "with --check: print JSON", .flag = &check.json},
+        gs_option_url(&check.shards, "with --check: a running node, or the router" GS_URL_HELP_DEFAULT),
+        gs_option_token_file(&check.shards, "with --check: file containing a JWT that can read all states and events"),
+        {"events", "with --check: how many of each shard's newest events to examine (default 100000)",
+         .value = &check.events},
+        {"split", "name of the split, which the first region's --seal printed", .value = &task.name},
+        {"store", "the store (default: DATABASE_URL, else globalstate.db in the data directory)", .value = &task.store},
+        {"data-dir", "the node's data directory (default: GS_DATA_DIR, else ./data)", .value = &task.data_dir},
+        {0},
     };
-    uint32_t words = 0;
     const int settings = gather_settings(argc, argv, options);
-    const int parsed =
-        gs_options_parse("split",
-                         "(--seal M [--split NAME] | --become J/M --split NAME | --unseal) [FLAGS OF serve]\n"
-                         "   or: globalstate split --rename --split NAME [FLAGS OF serve]\n"
-                         "   or: globalstate split --check M [--url URL] [--token-file FILE] [--events N] [--json]",
-                         argc - settings, argv + settings, options, NULL, 0, &words);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
-    if (options[SEAL].count + options[BECOME].count + options[UNSEAL].count + options[RENAME].count +
-            options[CHECK].count !=
-        1) {
+    gs_options_parse("split",
+                     "(--seal M [--split NAME] | --become J/M --split NAME | --unseal) [FLAGS OF serve]\n"
+                     "   or: globalstate split --rename --split NAME [FLAGS OF serve]\n"
+                     "   or: globalstate split --check M [--url URL] [--token-file FILE] [--events N] [--json]",
+                     argc - settings, argv + settings, options, NULL, 0);
+    if ((seal != NULL) + (become != NULL) + unseals + renames + (check.count != NULL) != 1) {
         return gs_cli_usage("split", "specify exactly one of --check, --seal, --become, --unseal and --rename");
     }
-    check.json = options[JSON].count > 0;
     if (check.count != NULL) {
         return settings > 0 || task.name != NULL || task.store != NULL || task.data_dir != NULL
                    ? gs_cli_usage(
@@ -192,9 +186,9 @@ int gs_cli_split(int argc, char **argv) {
                          "--check reads a running node, and takes only --url, --token-file, --events and --json")
                    : gs_split_check(&check);
     }
-    if (check.json || check.url != NULL || check.token_file != NULL || check.events != NULL) {
+    if (check.json || gs_option_is_given(options, "url") || check.shards.token_file != NULL || check.events != NULL) {
         return gs_cli_usage("split", "--url, --token-file, --events and --json apply only to --check");
     }
-    const int status = parse_step(seal, become, options[RENAME].count > 0, &task);
+    const int status = parse_step(seal, become, renames, &task);
     return status != 0 ? status : run_with_settings(&task, settings, argv);
 }

@@ -4,9 +4,11 @@
 #include "node/base/items.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
+#include "node/cli/connection.h"
 #include "node/cli/options.h"
-#include "node/cli/regions.h"
+#include "node/cli/request.h"
 #include "node/cli/shards.h"
+#include "node/cli/show.h"
 #include "node/model/event_types.h"
 #include "node/model/internal_types.h"
 #include "node/model/split.h"
@@ -17,14 +19,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 enum {
     DEFAULT_EVENTS = 100000,
     EVENT_TYPES_MAX = 1000, /* that the report names */
     PAGE = 1000,
     PATH_SIZE = 1024,
-    RESPONSE_DEPTH = GS_VALUE_DEPTH_MAX + 16,
     TIMEOUT_S = 30,
     TRIES = 40,
     PAUSE_MS = 250,
@@ -51,7 +51,7 @@ struct crossings {
 
 struct check {
     struct gs_shards shards;
-    struct gs_http_client *client;
+    struct gs_cli_client pages, other; /* a page stays valid during other requests */
     uint32_t count;
     uint64_t events_per_shard;
 
@@ -74,61 +74,37 @@ static bool is_bookkeeping(struct gs_slice type) {
     return gs_type_is_internal(type) || has_prefix(type, GS_HOME_PREFIX);
 }
 
-/* Replaces `value` with the response. Returns an exit status, or GS_ETOOBIG if the response is too large to parse and
- * the caller `can_shrink` it. */
-static int fetch(const struct check *check, const char *path, bool can_shrink, struct gs_buffer *value) {
-    static const struct timespec pause = {.tv_nsec = PAUSE_MS * 1000000L};
-    struct gs_http_answer answer = {0};
-    struct gs_problem problem = {0};
-    int error = gs_http_client_call(check->client, "GET", path, (struct gs_slice){0}, NULL, &answer, &problem);
-    for (int i = 1; i < TRIES && error == 0 && gs_http_may_try_again(error, answer.status); i++) {
-        (void)nanosleep(&pause, NULL);
-        error = gs_http_client_call(check->client, "GET", path, (struct gs_slice){0}, NULL, &answer, &problem);
+/* Returns an exit status. */
+static int fetch(struct gs_cli_client *client, const char *path) {
+    for (int i = 1; gs_http_may_try_again(0, gs_cli_send(client, "GET", NULL, "%s", path)) && i < TRIES; i++) {
+        gs_cli_pause(PAUSE_MS);
     }
-    value->length = 0;
-    if (error == 0 && answer.status != 200) {
-        gs_http_answer_refusal(&answer, problem.detail, sizeof problem.detail);
-        error = GS_EIO;
-    } else if (error == 0) {
-        error = gs_json_parse((const char *)answer.body.bytes, answer.body.length, RESPONSE_DEPTH, value, &problem);
+    if (client->answer.status != 0 && client->answer.status != 200) {
+        gs_http_answer_refusal(&client->answer, client->problem.detail, sizeof client->problem.detail);
+    } else if (client->json.length > 0) {
+        return 0;
     }
-    gs_buffer_close(&answer.body);
-    if (error == GS_ETOOBIG && can_shrink) {
-        return error;
-    }
-    return error != 0 ? gs_cli_fail("split", "GET %s%s: %s", check->shards.url, path, problem.detail) : 0;
+    return gs_cli_fail("split", "GET %s%s: %s", client->shards->url, path, client->problem.detail);
 }
 
 /* Passes the items of the list `member` to `visit`, page by page, until it has returned true `most` times. `query` ends
  * with ? or &. */
 static int visit_pages(struct check *check, const char *query, const char *member, uint64_t most,
                        bool (*visit)(struct check *check, struct gs_slice item)) {
-    struct gs_buffer page = {0};
-    char cursor[PATH_SIZE / 4] = "";
-    int limit = PAGE;
-    int status = 0;
-    while (status == 0 && most > 0) {
+    struct gs_slice next = gs_characters_of("");
+    do {
         char path[PATH_SIZE];
-        (void)snprintf(path, sizeof path, "%slimit=%d%s", query, limit, cursor);
-        status = fetch(check, path, limit > 1, &page);
-        if (status == GS_ETOOBIG) {
-            limit /= 2;
-            status = 0;
-        } else if (status == 0) {
-            struct gs_items each = gs_items_of(gs_map_get(gs_contents_of(&page), member));
-            while (most > 0 && gs_items_next(&each)) {
-                most -= visit(check, each.value) ? 1 : 0;
-            }
-            const struct gs_slice next = gs_map_text(gs_contents_of(&page), "next");
-            if (next.length == 0) {
-                break;
-            }
-            (void)snprintf(cursor, sizeof cursor, "&cursor=%.*s", (int)next.length, (const char *)next.bytes);
-            limit = 2 * limit < PAGE ? 2 * limit : PAGE;
+        (void)snprintf(path, sizeof path, "%slimit=%d%s%.*s", query, PAGE, next.length > 0 ? "&cursor=" : "",
+                       (int)next.length, (const char *)next.bytes);
+        if (fetch(&check->pages, path) != 0) {
+            return 1;
         }
-    }
-    gs_buffer_close(&page);
-    return status;
+        for (struct gs_items each = gs_show_items(check->pages.json, member); most > 0 && gs_items_next(&each);) {
+            most -= visit(check, each.value) ? 1 : 0;
+        }
+        next = gs_map_text(check->pages.json, "next");
+    } while (most > 0 && next.length > 0);
+    return 0;
 }
 
 static bool count_aggregate(struct check *check, struct gs_slice item) {
@@ -138,9 +114,8 @@ static bool count_aggregate(struct check *check, struct gs_slice item) {
 }
 
 static int count_aggregates(struct check *check) {
-    struct gs_buffer list = {0};
-    int status = fetch(check, "/state", false, &list);
-    const struct gs_slice response = gs_slice_make(list.bytes, status == 0 ? list.length : 0);
+    int status = fetch(&check->other, "/state");
+    const struct gs_slice response = check->other.json;
     if (gs_map_get(response, "truncated").length > 0) {
         (void)gs_cli_fail("split", "the shares cover only the first 1,000 aggregate types");
     }
@@ -154,7 +129,6 @@ static int count_aggregates(struct check *check) {
             status = visit_pages(check, query, "items", UINT64_MAX, count_aggregate);
         }
     }
-    gs_buffer_close(&list);
     return status;
 }
 
@@ -204,51 +178,35 @@ static bool examine_event(struct check *check, struct gs_slice event) {
     return true;
 }
 
-/* Returns the changes of a dry run of the timer's action, which are in `value`, or an empty slice. */
-static struct gs_slice try_timer(const struct check *check, struct gs_slice timer, struct gs_buffer *value) {
+/* Returns the changes of a dry run of the timer's action, which are in `check->other`, or an empty slice. */
+static struct gs_slice try_timer(struct check *check, struct gs_slice timer) {
     const struct gs_slice action = gs_map_text(timer, "action");
     const struct gs_slice player = gs_map_text(timer, "player");
-    struct gs_http_answer answer = {0};
-    struct gs_problem problem = {0};
     struct gs_buffer args = {0};
-    char path[PATH_SIZE];
-    (void)snprintf(path, sizeof path, "/actions/%.*s?dryRun=true%s%.*s", (int)action.length, (const char *)action.bytes,
-                   player.length > 0 ? "&player=" : "", (int)player.length,
-                   player.length > 0 ? (const char *)player.bytes : "");
     gs_json_value(&args, NULL, gs_map_get(timer, "args"));
-    const bool has_run =
-        args.failed == 0 &&
-        gs_http_client_call(check->client, "POST", path, gs_contents_of(&args), NULL, &answer, &problem) == 0 &&
-        answer.status == 200 &&
-        gs_json_parse((const char *)answer.body.bytes, answer.body.length, RESPONSE_DEPTH, value, &problem) == 0;
+    const long code = gs_cli_send(&check->other, "POST", &args, "/actions/%.*s?dryRun=true%s%.*s", (int)action.length,
+                                  (const char *)action.bytes, player.length > 0 ? "&player=" : "", (int)player.length,
+                                  player.length > 0 ? (const char *)player.bytes : "");
     gs_buffer_close(&args);
-    gs_buffer_close(&answer.body);
-    return has_run ? gs_map_get(gs_map_get(gs_contents_of(value), "event"), "changes") : (struct gs_slice){0};
+    return code == 200 ? gs_map_get(gs_map_get(check->other.json, "event"), "changes") : (struct gs_slice){0};
 }
 
 /* A timer runs in the shard of its aggregate. */
 static bool examine_timer(struct check *check, struct gs_slice timer) {
-    struct gs_buffer value = {0};
-    const struct gs_slice changes = try_timer(check, timer, &value);
+    const struct gs_slice changes = try_timer(check, timer);
     struct placed found[2];
     place(check, timer, &found[0]);
     examine_changes(check, &check->timers, gs_map_text(timer, "action"), changes, found, 1);
     check->unknown_timers += changes.length == 0 ? 1 : 0;
-    gs_buffer_close(&value);
     return true;
 }
 
 /* A release before 0.4 has no timers. */
 static int examine_timers(struct check *check) {
-    struct gs_http_answer answer = {0};
-    struct gs_problem problem = {0};
-    const int error =
-        gs_http_client_call(check->client, "GET", "/timers?limit=1", (struct gs_slice){0}, NULL, &answer, &problem);
-    gs_buffer_close(&answer.body);
-    check->lacks_timers = check->lacks_timers || (error == 0 && answer.status == 403);
-    return error == 0 && (answer.status == 403 || answer.status == 404)
-               ? 0
-               : visit_pages(check, "/timers?", "items", check->events_per_shard, examine_timer);
+    const long code = gs_cli_send(&check->other, "GET", NULL, "/timers?limit=1");
+    check->lacks_timers = check->lacks_timers || code == 403;
+    return code == 403 || code == 404 ? 0
+                                      : visit_pages(check, "/timers?", "items", check->events_per_shard, examine_timer);
 }
 
 static bool is_successor(const struct check *check, uint32_t index) {
@@ -372,7 +330,6 @@ static int select_shards(struct check *check) {
 static int run(struct check *check, bool json) {
     int status = select_shards(check);
     while (status == 0 && gs_shards_next(&check->shards)) {
-        gs_http_client_name_shard(check->client, check->shards.current);
         status = visit_pages(check, "/history?order=desc&", "events", check->events_per_shard, examine_event);
         status = status != 0 ? status : examine_timers(check);
         status = status != 0 ? status : count_aggregates(check);
@@ -388,29 +345,27 @@ static int run(struct check *check, bool json) {
 }
 
 int gs_split_check(const struct gs_split_check_options *options) {
-    const char *url = options->url != NULL ? options->url : "http://127.0.0.1:8087";
-    struct gs_buffer token = {0};
+    struct gs_shards shards = options->shards;
     uint64_t count = 0;
     uint64_t events = DEFAULT_EVENTS;
     if (!gs_option_number("split", "check", options->count, 2, GS_SHARDS_MAX, &count) ||
         (options->events != NULL && !gs_option_number("split", "events", options->events, 1, INT64_MAX, &events)) ||
-        gs_region_token("split", options->token_file, &token) != 0) {
+        !gs_connection_read_token(&shards)) {
         return NO_REPORT;
     }
-    struct gs_http_client *client = gs_http_client_new(url, (const char *)token.bytes);
     struct check *check = calloc(1, sizeof *check);
     int status = NO_REPORT;
-    if (client == NULL || check == NULL) {
+    if (check == NULL) {
         (void)gs_cli_fail("split", "out of memory");
     } else {
-        check->shards = (struct gs_shards){.command = "split", .url = url, .token = (const char *)token.bytes};
-        check->client = client;
+        check->shards = shards;
+        check->pages.shards = check->other.shards = &check->shards;
         check->count = (uint32_t)count;
         check->events_per_shard = events;
         status = run(check, options->json);
+        gs_cli_client_close(&check->pages);
+        gs_cli_client_close(&check->other);
     }
     free(check);
-    gs_http_client_free(client);
-    gs_buffer_close(&token);
     return status;
 }

@@ -3,14 +3,13 @@
 #ifndef GS_NODE_CLI_SPLIT_CHECK_H
 #define GS_NODE_CLI_SPLIT_CHECK_H
 
-#include <stdbool.h>
+#include "node/cli/shards.h"
 
-/* The values of the command's options. They are borrowed, and all but `count` may be NULL. */
+/* The values of the command's options. They are borrowed, and `events` may be NULL. */
 struct gs_split_check_options {
-    const char *count; /* the number of shards after the split */
-    const char *url;   /* of a node, or of the router to check all shards */
-    const char *token_file;
-    const char *events; /* how many of each shard's newest events to examine */
+    const char *count;       /* the number of shards after the split */
+    struct gs_shards shards; /* the URL is that of a node, or of the router to check all shards */
+    const char *events;      /* how many of each shard's newest events to examine */
     bool json;
 };
 

@@ -1,9 +1,12 @@
+#include "node/base/items.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
+#include "node/cli/connection.h"
 #include "node/cli/convergence.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/cli/shards.h"
+#include "node/cli/show.h"
 
 #include <globalstate/json_document.h>
 
@@ -13,41 +16,14 @@
 
 enum { ANSWER_S = 5 };
 
-static const char *default_urls[] = {"http://127.0.0.1:8087"};
-
-static void print_text(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    struct gs_slice text = gs_read_str(&reader, value.length);
-    gs_print("%.*s", (int)text.length, (const char *)text.bytes);
-}
-
-static void print_json(struct gs_slice value) {
-    struct gs_buffer out = {0};
-    if (value.length > 0) {
-        gs_json_write(value, &out);
-    }
-    gs_print("%.*s", (int)out.length, out.bytes != NULL ? (const char *)out.bytes : "");
-    gs_buffer_close(&out);
-}
-
-static bool is_true(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_value_kind(value) == GS_KIND_BOOL && gs_read_bool(&reader);
-}
-
 /* Nothing if the region is not drained, or the node runs a version without drains. */
 static void print_drain(struct gs_slice drains, struct gs_slice region) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, drains.bytes, drains.length);
-    uint32_t count = drains.length > 0 ? gs_read_array(&reader, GS_REGIONS_MAX) : 0;
-    for (uint32_t i = 0; i < count && reader.error == 0; i++) {
-        struct gs_slice drain = gs_read_value(&reader);
+    for (struct gs_items each = gs_items_of(drains); gs_items_next(&each);) {
+        struct gs_slice drain = each.value;
         if (gs_slice_compare(gs_map_get(drain, "region"), region) == 0) {
             gs_print("  drained to ");
-            print_text(gs_map_get(drain, "to"));
-            gs_print("%s", is_true(gs_map_get(drain, "returning")) ? ", returning" : "");
+            gs_show_print_text(drain, "to", "");
+            gs_print("%s", gs_show_flag(drain, "returning") ? ", returning" : "");
         }
     }
 }
@@ -55,47 +31,37 @@ static void print_drain(struct gs_slice drains, struct gs_slice region) {
 static void print_suspension(struct gs_slice suspension, struct gs_slice region) {
     if (gs_slice_compare(gs_map_get(suspension, "region"), region) == 0) {
         gs_print("  suspension (");
-        print_text(gs_map_get(suspension, "state"));
-        gs_print(", heir ");
-        print_text(gs_map_get(suspension, "heir"));
-        gs_print(")");
+        gs_show_print_text(suspension, "state", ", heir ");
+        gs_show_print_text(suspension, "heir", ")");
     }
 }
 
 static void print_peer(struct gs_slice peer, const struct gs_region_view *view) {
     struct gs_slice lag = gs_map_get(peer, "lag");
     gs_print("    → ");
-    print_text(gs_map_get(peer, "region"));
-    if (is_true(gs_map_get(peer, "retired"))) { /* what it lacks it will never ask for */
+    gs_show_print_text(peer, "region", "");
+    if (gs_show_flag(peer, "retired")) { /* what it lacks it will never ask for */
         gs_print("  retired\n");
         return;
     }
     gs_print("  ");
-    print_text(gs_map_get(peer, "state"));
-    struct gs_slice via = gs_map_get(peer, "via");
-    if (gs_value_kind(via) == GS_KIND_STR) {
+    gs_show_print_text(peer, "state", "");
+    if (gs_value_kind(gs_map_get(peer, "via")) == GS_KIND_STR) {
         gs_print(" through ");
-        print_text(via);
+        gs_show_print_text(peer, "via", "");
     }
     print_drain(gs_region_member(view, "drains"), gs_map_get(peer, "region"));
     print_suspension(gs_region_member(view, "suspension"), gs_map_get(peer, "region"));
     gs_print("  round trip ");
     if (gs_value_kind(gs_map_get(peer, "roundTripMs")) != GS_KIND_NIL) {
-        print_json(gs_map_get(peer, "roundTripMs"));
+        gs_show_print_json(peer, "roundTripMs", "");
     } else {
         gs_print("-");
     }
     gs_print(" ms  behind by ");
-    print_json(gs_map_get(lag, "events"));
-    gs_print(" events, ");
-    print_json(gs_map_get(lag, "bytes"));
-    gs_print(" bytes, ");
-    print_json(gs_map_get(lag, "seconds"));
-    gs_print(" s\n");
-}
-
-static struct gs_slice root_of(const struct gs_region_view *region) {
-    return gs_map_get(gs_slice_make(region->digest.bytes, region->digest.length), "root");
+    gs_show_print_json(lag, "events", " events, ");
+    gs_show_print_json(lag, "bytes", " bytes, ");
+    gs_show_print_json(lag, "seconds", " s\n");
 }
 
 static struct gs_slice health_member(const struct gs_region_view *region, const char *name) {
@@ -120,12 +86,10 @@ static void print_lease(const struct gs_region_view *region) {
         gs_print("    WARNING: this standby cannot take over; its log gives the reason\n");
         return;
     }
-    struct gs_reader reader;
-    gs_reader_init(&reader, count.bytes, count.length);
-    unsigned long long standbys = gs_read_uint(&reader);
+    unsigned long long standbys = gs_show_number(lease, "standbys");
     if (gs_value_kind(holder) == GS_KIND_STR) {
         gs_print("    active: ");
-        print_text(holder);
+        gs_show_print_text(lease, "holder", "");
         gs_print("  standbys %llu\n", standbys);
     } else {
         gs_print("    WARNING: the region has no active process\n");
@@ -149,24 +113,18 @@ static struct gs_slice problems_of(const struct gs_region_view *region) {
 
 /* What is wrong, and what is to be done: a line each. */
 static void print_problems(struct gs_slice problems) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, problems.bytes, problems.length);
-    uint32_t count = problems.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0;
-    for (uint32_t i = 0; i < count && reader.error == 0; i++) {
-        struct gs_slice problem = gs_read_value(&reader);
+    for (struct gs_items each = gs_items_of(problems); gs_items_next(&each);) {
+        struct gs_slice problem = each.value;
         gs_print("    ");
-        print_text(gs_map_get(problem, "code"));
-        gs_print(": ");
-        print_text(gs_map_get(problem, "detail"));
-        gs_print("; ");
-        print_text(gs_map_get(problem, "remedy"));
-        gs_print("\n");
+        gs_show_print_text(problem, "code", ": ");
+        gs_show_print_text(problem, "detail", "; ");
+        gs_show_print_text(problem, "remedy", "\n");
     }
 }
 
 static void print_region(const struct gs_region_view *region) {
     if (region->is_standby) {
-        print_text(health_member(region, "region"));
+        gs_show_print_text(gs_contents_of(&region->health), "region", "");
         gs_print("  %s  standby\n", region->url);
         print_lease(region);
         return;
@@ -175,29 +133,21 @@ static void print_region(const struct gs_region_view *region) {
         gs_print("%s  %s: %s\n", region->url, region->is_refused ? "refused" : "unreachable", region->problem.detail);
         return;
     }
-    print_text(gs_region_member(region, "region"));
+    gs_show_print_text(gs_contents_of(&region->cluster), "region", "");
     gs_print("  %s  vector ", region->url);
-    print_json(gs_region_member(region, "vector"));
-    gs_print("\n");
+    gs_show_print_json(gs_contents_of(&region->cluster), "vector", "\n");
     struct gs_slice counters = gs_region_member(region, "counters");
     gs_print("    quarantine ");
-    print_json(gs_map_get(counters, "heldNow"));
-    gs_print("  forks ");
-    print_json(gs_map_get(counters, "forks"));
-    gs_print("  conflicts ");
-    print_json(gs_map_get(counters, "conflictsKnown"));
-    gs_print("  digest ");
-    print_text(root_of(region));
-    gs_print("\n");
+    gs_show_print_json(counters, "heldNow", "  forks ");
+    gs_show_print_json(counters, "forks", "  conflicts ");
+    gs_show_print_json(counters, "conflictsKnown", "  digest ");
+    gs_show_print_text(gs_contents_of(&region->digest), "root", "\n");
     print_lease(region);
     print_problems(problems_of(region));
     print_problems(health_member(region, "notices"));
     struct gs_slice peers = gs_region_member(region, "peers");
-    struct gs_reader reader;
-    gs_reader_init(&reader, peers.bytes, peers.length);
-    uint32_t count = gs_read_array(&reader, GS_REGIONS_MAX);
-    for (uint32_t i = 0; i < count && reader.error == 0; i++) {
-        print_peer(gs_read_value(&reader), region);
+    for (struct gs_items each = gs_items_of(peers); gs_items_next(&each);) {
+        print_peer(each.value, region);
     }
 }
 
@@ -216,11 +166,9 @@ static void write_region(const struct gs_region_view *region, struct gs_buffer *
         gs_json_value(out, "problems", problems);
     }
     /* The members of what /cluster answers stand beside these. */
-    struct gs_reader reader;
-    gs_reader_init(&reader, region->cluster.bytes, region->cluster.length);
-    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0; left--) {
-        gs_json_key(out, gs_read_str(&reader, SIZE_MAX));
-        gs_json_value(out, NULL, gs_skip_value(&reader));
+    for (struct gs_items each = gs_items_of(gs_contents_of(&region->cluster)); gs_items_next(&each);) {
+        gs_json_key(out, each.name);
+        gs_json_value(out, NULL, each.value);
     }
     gs_json_end_object(out);
 }
@@ -471,45 +419,37 @@ static int check_all(struct survey *survey) {
 
 int gs_cli_status(int argc, char **argv) {
     const char *urls[GS_REGIONS_MAX];
-    const char *token_file = NULL;
     const char *wait = "5";
     uint64_t wait_s;
     struct survey survey = {.shards = {.command = "status"}};
+    uint32_t count = 1;
+    bool wants_json = false;
     struct gs_option options[] = {
-        {"url", urls, GS_REGIONS_MAX, 0, "node URL; repeatable (default http://127.0.0.1:8087)"},
-        {"token-file", &token_file, 1, 0, "file containing a JWT"},
-        {"json", NULL, 1, 0, "print JSON"},
-        {"wait", &wait, 1, 0, "seconds to wait for convergence, in each shard (default 5)"},
-        {"shard", &survey.shards.option, 1, 0,
-         "with shards: check only this shard (default: every shard that a URL leads to)"},
-        {NULL, NULL, 0, 0, NULL},
+        gs_option_urls(urls, GS_REGIONS_MAX, &count, "node URL; repeatable" GS_URL_HELP_DEFAULT),
+        gs_option_token_file(&survey.shards, GS_TOKEN_HELP),
+        gs_option_json(&wants_json),
+        {"wait", "seconds to wait for convergence, in each shard (default 5)", .value = &wait},
+        gs_option_shard(&survey.shards,
+                        "with shards: check only this shard (default: every shard that a URL leads to)"),
+        {0},
     };
-    uint32_t words;
-    int parsed = gs_options_parse("status", "[--url URL]… [--token-file FILE] [--wait SECONDS] [--shard I] [--json]",
-                                  argc, argv, options, NULL, 0, &words);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
+    gs_options_parse("status", "[--url URL]… [--token-file FILE] [--wait SECONDS] [--shard I] [--json]", argc, argv,
+                     options, NULL, 0);
     if (!gs_option_number("status", "wait", wait, 0, 86400, &wait_s)) {
         return 2;
     }
-    const char **wanted = options[0].count > 0 ? urls : default_urls;
-    uint32_t count = options[0].count > 0 ? options[0].count : 1;
-    struct gs_buffer token = {0};
-    if (gs_region_token("status", token_file, &token) != 0) {
+    if (!gs_connection_read_token(&survey.shards)) {
         return 1;
     }
     struct gs_buffer json = {0};
     survey.sources = calloc(count, sizeof *survey.sources);
     survey.count = count;
-    survey.shards.token = (const char *)token.bytes;
     survey.wait_ms = wait_s * 1000;
-    survey.json = options[2].count > 0 ? &json : NULL;
+    survey.json = wants_json ? &json : NULL;
     for (uint32_t i = 0; survey.sources != NULL && i < count; i++) {
-        survey.sources[i].url = wanted[i];
+        survey.sources[i].url = urls[i];
     }
     int status = survey.sources != NULL ? check_all(&survey) : gs_cli_fail("status", "out of memory");
     free(survey.sources);
-    gs_buffer_close(&token);
     return status;
 }

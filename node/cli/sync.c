@@ -1,10 +1,11 @@
 /* `globalstate sync`: starts a sync at a node and, with --watch, follows it to its verdict. */
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
-#include "node/cli/http_client.h"
+#include "node/cli/connection.h"
 #include "node/cli/options.h"
-#include "node/cli/regions.h"
+#include "node/cli/request.h"
 #include "node/cli/shards.h"
+#include "node/cli/show.h"
 #include "node/cli/sync_check.h"
 #include "node/cli/sync_show.h"
 
@@ -12,9 +13,8 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
-enum { NAMES_MAX = 64, LOOK_MS = 250, ANSWER_DEPTH_MAX = GS_VALUE_DEPTH_MAX + 8, LOST_MAX = 20 };
+enum { NAMES_MAX = 64, LOOK_MS = 250, LOST_MAX = 20 };
 
 static const char synopsis[] = "[--url URL] [--token-file FILE] [--mode delta|verify|full] [--regions NAME[,NAME]]… "
                                "[--types NAME[,NAME]]… [--dry-run] [--watch] [--shard I] [--json]\n"
@@ -37,26 +37,16 @@ static void write_names(const char *member, const char *const *lists, uint32_t c
     gs_json_end_array(out);
 }
 
-/* One call; its answer as a canonical map in `ret_value`. */
-static int call(struct gs_http_client *client, const char *method, const char *path, struct gs_slice body,
-                struct gs_buffer *ret_value, struct gs_problem *problem) {
-    struct gs_http_answer answer = {0};
-    int error = gs_http_client_call(client, method, path, body, NULL, &answer, problem);
-    ret_value->length = 0;
-    if (error == 0) {
-        error =
-            gs_json_parse((const char *)answer.body.bytes, answer.body.length, ANSWER_DEPTH_MAX, ret_value, problem);
-    }
-    if (error == 0 && answer.status >= 300) {
+/* Returns 0, or an error that `client->problem` describes. */
+static int call(struct gs_cli_client *client, const char *method, const char *path, const struct gs_buffer *body) {
+    if (gs_cli_send(client, method, body, "%s", path) >= 300 && client->json.length > 0) {
         char detail[200], field[80];
-        struct gs_slice map = gs_slice_make(ret_value->bytes, ret_value->length);
-        gs_show_text(map, "detail", detail, sizeof detail);
-        gs_show_text(map, "field", field, sizeof field);
-        error = gs_problem_set(problem, GS_EINVAL, "", "%ld: %s%s%s", answer.status, field, field[0] != '\0' ? " " : "",
-                               detail);
+        gs_show_text(client->json, "detail", detail, sizeof detail);
+        gs_show_text(client->json, "field", field, sizeof field);
+        gs_problem_set(&client->problem, GS_EINVAL, "", "%ld: %s%s%s", client->answer.status, field,
+                       field[0] != '\0' ? " " : "", detail);
     }
-    gs_buffer_close(&answer.body);
-    return error;
+    return client->problem.code;
 }
 
 static bool is_over(struct gs_slice sync) {
@@ -66,40 +56,37 @@ static bool is_over(struct gs_slice sync) {
 }
 
 /* Until it is over. A node that restarts meanwhile goes on with the sync, so a few calls may fail. */
-static int follow(struct gs_http_client *client, struct gs_sync_show *show, struct gs_buffer *value,
-                  struct gs_problem *problem) {
-    static const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
+static int follow(struct gs_cli_client *client, struct gs_sync_show *show) {
     char id[32], path[48];
     uint32_t lost = 0;
     int error = 0;
-    gs_show_text(gs_slice_make(value->bytes, value->length), "syncId", id, sizeof id);
+    gs_show_text(client->json, "syncId", id, sizeof id);
     snprintf(path, sizeof path, "/sync/%s", id);
-    gs_sync_show_progress(show, gs_slice_make(value->bytes, value->length));
-    while (lost < LOST_MAX && (error != 0 || !is_over(gs_slice_make(value->bytes, value->length)))) {
-        nanosleep(&pause, NULL);
-        error = call(client, "GET", path, (struct gs_slice){0}, value, problem);
+    gs_sync_show_progress(show, client->json);
+    while (lost < LOST_MAX && (error != 0 || !is_over(client->json))) {
+        gs_cli_pause(LOOK_MS);
+        error = call(client, "GET", path, NULL);
         lost = error == 0 ? 0 : lost + 1;
         if (error == 0) {
-            gs_sync_show_progress(show, gs_slice_make(value->bytes, value->length));
+            gs_sync_show_progress(show, client->json);
         }
     }
     return error;
 }
 
-static int run(struct gs_http_client *client, struct gs_slice body, bool watch, bool json) {
-    struct gs_buffer value = {0};
-    struct gs_problem problem = {0};
+static int run(const struct gs_shards *shards, const struct gs_buffer *body, bool watch, bool json) {
+    struct gs_cli_client client = {.shards = shards};
     struct gs_sync_show show = {.json = json};
     int status = 0;
-    int error = call(client, "POST", "/sync", body, &value, &problem);
-    bool over = error == 0 && is_over(gs_slice_make(value.bytes, value.length));
+    int error = call(&client, "POST", "/sync", body);
+    bool over = error == 0 && is_over(client.json);
     if (error == 0 && watch && !over) {
-        error = follow(client, &show, &value, &problem);
+        error = follow(&client, &show);
         over = true;
     }
-    struct gs_slice sync = gs_slice_make(value.bytes, value.length);
+    struct gs_slice sync = client.json;
     if (error != 0) {
-        status = gs_cli_fail("sync", "%s", problem.detail);
+        status = gs_cli_fail("sync", "%s", client.problem.detail);
     } else if (over || json) {
         status = gs_sync_show_result(&show, sync);
         status = over ? status : 0;
@@ -108,64 +95,53 @@ static int run(struct gs_http_client *client, struct gs_slice body, bool watch, 
         gs_show_text(sync, "syncId", id, sizeof id);
         gs_print("%s\n", id);
     }
-    gs_buffer_close(&value);
+    gs_cli_client_close(&client);
     return status;
 }
 
 int gs_cli_sync(int argc, char **argv) {
-    const char *url = "http://127.0.0.1:8087";
-    const char *token_file = NULL, *mode = "verify", *check = NULL, *trust_file = NULL, *shard = NULL;
+    const char *mode = "verify", *check = NULL, *trust_file = NULL;
     const char *regions[NAMES_MAX], *types[NAMES_MAX];
-    enum { URL, TOKEN, MODE, REGIONS, TYPES, DRY, WATCH, JSON, CHECK, TRUST, SHARD };
+    struct gs_shards shards = {.command = "sync"};
+    uint32_t region_count = 0, type_count = 0;
+    bool is_dry_run = false, watch = false, json = false;
     struct gs_option options[] = {
-        [URL] = {"url", &url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
-        [TOKEN] = {"token-file", &token_file, 1, 0, "file containing a JWT"},
-        [MODE] = {"mode", &mode, 1, 0,
-                  "delta (exchange events), verify (compare and repair states; default) or full (also repair the log)"},
-        [REGIONS] = {"regions", regions, NAMES_MAX, 0, "synchronize with these regions only"},
-        [TYPES] = {"types", types, NAMES_MAX, 0, "with verify and full: only these aggregate types"},
-        [DRY] = {"dry-run", NULL, 1, 0, "estimate the transfer without performing it"},
-        [WATCH] = {"watch", NULL, 1, 0, "wait for the result; exit 0 if converged, otherwise 1"},
-        [JSON] = {"json", NULL, 1, 0, "print JSON"},
-        [CHECK] = {"check", &check, 1, 0, "verify a signed digest from GET /cluster/digest"},
-        [TRUST] = {"trust-file", &trust_file, 1, 0, "with --check: trust file"},
-        [SHARD] = {"shard", &shard, 1, 0, GS_SHARD_HELP_ONE},
-        {NULL, NULL, 0, 0, NULL},
+        gs_option_url(&shards, GS_URL_HELP),
+        gs_option_token_file(&shards, GS_TOKEN_HELP),
+        {"mode", "delta (exchange events), verify (compare and repair states; default) or full (also repair the log)",
+         .value = &mode},
+        {"regions", "synchronize with these regions only", .value = regions, .max = NAMES_MAX, .count = &region_count},
+        {"types", "with verify and full: only these aggregate types", .value = types, .max = NAMES_MAX,
+         .count = &type_count},
+        {"dry-run", "estimate the transfer without performing it", .flag = &is_dry_run},
+        {"watch", "wait for the result; exit 0 if converged, otherwise 1", .flag = &watch},
+        gs_option_json(&json),
+        {"check", "verify a signed digest from GET /cluster/digest", .value = &check},
+        {"trust-file", "with --check: trust file", .value = &trust_file},
+        gs_option_shard(&shards, GS_SHARD_HELP_ONE),
+        {0},
     };
-    uint32_t words;
-    int parsed = gs_options_parse("sync", synopsis, argc, argv, options, NULL, 0, &words);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
+    gs_options_parse("sync", synopsis, argc, argv, options, NULL, 0);
     if ((check == NULL) != (trust_file == NULL)) {
         return gs_cli_usage("sync", "--check and --trust-file must be used together");
     }
     if (check != NULL) {
         return gs_cli_sync_check(check, trust_file);
     }
-    struct gs_buffer token = {0};
     struct gs_buffer body = {0};
-    if (gs_region_token("sync", token_file, &token) != 0) {
+    if (!gs_connection_read_token(&shards)) {
         return 1;
     }
     gs_json_object(&body, NULL);
     gs_json_text(&body, "mode", mode);
-    write_names("regions", regions, options[REGIONS].count, &body);
-    write_names("aggregateTypes", types, options[TYPES].count, &body);
-    if (options[DRY].count > 0) {
+    write_names("regions", regions, region_count, &body);
+    write_names("aggregateTypes", types, type_count, &body);
+    if (is_dry_run) {
         gs_json_bool(&body, "dryRun", true);
     }
     gs_json_end_object(&body);
-    struct gs_http_client *client = gs_http_client_new(url, (const char *)token.bytes);
-    struct gs_shards shards = {.command = "sync", .url = url, .token = (const char *)token.bytes, .option = shard};
-    int status =
-        client == NULL || body.failed != 0 ? gs_cli_fail("sync", "out of memory") : gs_shards_select_one(&shards);
-    if (status == 0) {
-        gs_http_client_name_shard(client, shards.current);
-        status = run(client, gs_slice_make(body.bytes, body.length), options[WATCH].count > 0, options[JSON].count > 0);
-    }
-    gs_http_client_free(client);
+    int status = gs_shards_select_one(&shards);
+    status = status != 0 ? status : run(&shards, &body, watch, json);
     gs_buffer_close(&body);
-    gs_buffer_close(&token);
     return status;
 }

@@ -5,7 +5,7 @@
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
-#include "node/cli/sync_show.h"
+#include "node/cli/show.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -1,6 +1,7 @@
 #include "node/cli/sync_show.h"
 
 #include "node/base/system/terminal.h"
+#include "node/cli/show.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -8,31 +9,6 @@
 #include <unistd.h>
 
 enum { BAR = 20, STEP_PERCENT = 10, DIGEST_SHOWN = 16 };
-
-void gs_show_text(struct gs_slice map, const char *member, char *ret_text, size_t size) {
-    struct gs_slice value = gs_map_get(map, member);
-    struct gs_reader reader;
-    ret_text[0] = '\0';
-    if (gs_value_kind(value) == GS_KIND_STR) {
-        gs_reader_init(&reader, value.bytes, value.length);
-        struct gs_slice text = gs_read_str(&reader, SIZE_MAX);
-        snprintf(ret_text, size, "%.*s", (int)text.length, text.bytes != NULL ? (const char *)text.bytes : "");
-    }
-}
-
-uint64_t gs_show_number(struct gs_slice map, const char *member) {
-    struct gs_slice value = gs_map_get(map, member);
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_value_kind(value) == GS_KIND_INT ? gs_read_uint(&reader) : 0;
-}
-
-bool gs_show_flag(struct gs_slice map, const char *member) {
-    struct gs_slice value = gs_map_get(map, member);
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_value_kind(value) == GS_KIND_BOOL && gs_read_bool(&reader);
-}
 
 /* Before the first item of a list; the number of items. */
 static uint32_t open_list(struct gs_slice map, const char *member, struct gs_reader *ret_reader) {
@@ -183,10 +159,7 @@ int gs_sync_show_result(const struct gs_sync_show *show, struct gs_slice sync) {
     bool completed = strcmp(status, "completed") == 0;
     int result = completed && (converged || plan) ? 0 : 1;
     if (show->json) {
-        struct gs_buffer text = {0};
-        gs_json_write(sync, &text);
-        gs_print("%.*s\n", (int)text.length, (const char *)text.bytes);
-        gs_buffer_close(&text);
+        gs_show_print_value(sync, "\n");
         return result;
     }
     if (!plan) {

@@ -21,9 +21,4 @@ void gs_sync_show_progress(struct gs_sync_show *show, struct gs_slice sync);
 /* The table of digests and the verdict, on stdout. 0: all agree; 1: they differ, or a peer failed. */
 int gs_sync_show_result(const struct gs_sync_show *show, struct gs_slice sync);
 
-/* A member that is text, cut to fit; empty if it is something else. */
-void gs_show_text(struct gs_slice map, const char *member, char *ret_text, size_t size);
-uint64_t gs_show_number(struct gs_slice map, const char *member);
-bool gs_show_flag(struct gs_slice map, const char *member);
-
 #endif

@@ -177,33 +177,25 @@ int gs_cli_token(int argc, char **argv) {
     }
     struct wanted wanted = {.scopes = "state:read state:write events:read events:write"};
     struct gs_option options[] = {
-        {"secret-file", &wanted.secret_file, 1, 0, "file containing the HS256 key (default: use JWT_SECRET)"},
-        {"key-file", &wanted.key_file, 1, 0,
-         "sign with this Ed25519 key from `globalstate keygen` (see JWT_PUBLIC_KEY_FILE)"},
-        {"kid", &wanted.kid, 1, 0, "key id in JWT_KEYS_FILE"},
-        {"jti", &wanted.id, 1, 0, "token id, used for revocation (default: random)"},
-        {"subject", &wanted.subject, 1, 0, "identity of the client that uses the token (required)"},
-        {"scopes", &wanted.scopes, 1, 0, "space-separated scopes; \"admin\" includes all scopes"},
-        {"days", &wanted.days, 1, 0, "lifetime in days (default 1)"},
-        {"minutes", &wanted.minutes, 1, 0, "lifetime in minutes"},
-        {"delay", &wanted.delay, 1, 0, "seconds until the token becomes valid (default 0)"},
-        {"aggregate", wanted.patterns, PATTERNS_MAX, 0,
-         "restrict the token to aggregates that match a pattern such as player/*; repeatable"},
-        {"issuer", &wanted.issuer, 1, 0, "value of the `iss` claim (see GS_JWT_ISSUER)"},
-        {"audience", &wanted.audience, 1, 0, "value of the `aud` claim (see GS_JWT_AUDIENCE)"},
-        {NULL, NULL, 0, 0, NULL},
+        {"secret-file", "file containing the HS256 key (default: use JWT_SECRET)", .value = &wanted.secret_file},
+        {"key-file", "sign with this Ed25519 key from `globalstate keygen` (see JWT_PUBLIC_KEY_FILE)",
+         .value = &wanted.key_file},
+        {"kid", "key id in JWT_KEYS_FILE", .value = &wanted.kid},
+        {"jti", "token id, used for revocation (default: random)", .value = &wanted.id},
+        {"subject", "identity of the client that uses the token (required)", .value = &wanted.subject},
+        {"scopes", "space-separated scopes; \"admin\" includes all scopes", .value = &wanted.scopes},
+        {"days", "lifetime in days (default 1)", .value = &wanted.days},
+        {"minutes", "lifetime in minutes", .value = &wanted.minutes},
+        {"delay", "seconds until the token becomes valid (default 0)", .value = &wanted.delay},
+        {"aggregate", "restrict the token to aggregates that match a pattern such as player/*; repeatable",
+         .value = wanted.patterns, .max = PATTERNS_MAX, .count = &wanted.pattern_count},
+        {"issuer", "value of the `iss` claim (see GS_JWT_ISSUER)", .value = &wanted.issuer},
+        {"audience", "value of the `aud` claim (see GS_JWT_AUDIENCE)", .value = &wanted.audience},
+        {0},
     };
-    uint32_t words;
-    int parsed = gs_options_parse("token", "--subject NAME [--secret-file FILE | --key-file FILE] …", argc, argv,
-                                  options, NULL, 0, &words);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
+    gs_options_parse("token", "--subject NAME [--secret-file FILE | --key-file FILE] …", argc, argv, options, NULL, 0);
     if (wanted.subject == NULL || wanted.subject[0] == '\0') {
         return gs_cli_usage("token", "--subject is required");
-    }
-    for (const struct gs_option *option = options; option->name != NULL; option++) {
-        wanted.pattern_count = option->values == wanted.patterns ? option->count : wanted.pattern_count;
     }
     struct life life = {0};
     int status = check(&wanted, &life);

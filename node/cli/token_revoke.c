@@ -144,24 +144,21 @@ int gs_cli_token_revoke(int argc, char **argv) {
     const char *path = NULL;
     const char *ids[IDS_MAX];
     const char *tokens[IDS_MAX];
-    uint32_t token_count = 0;
+    uint32_t id_count = 0;
     struct gs_option options[] = {
-        {"deny-file", &path, 1, 0,
-         "the JWT_DENY_FILE that every node of every shard reads; created if missing (required)"},
-        {"jti", ids, IDS_MAX, 0, "id of a token to revoke; repeatable"},
-        {NULL, NULL, 0, 0, NULL},
+        {"deny-file", "the JWT_DENY_FILE that every node of every shard reads; created if missing (required)",
+         .value = &path},
+        {"jti", "id of a token to revoke; repeatable", .value = ids, .max = IDS_MAX, .count = &id_count},
+        {0},
     };
-    int parsed = gs_options_parse("token", usage_line, argc, argv, options, tokens, IDS_MAX, &token_count);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
-    if (path == NULL || token_count + options[1].count == 0) {
+    const uint32_t token_count = gs_options_parse("token", usage_line, argc, argv, options, tokens, IDS_MAX);
+    if (path == NULL || token_count + id_count == 0) {
         return gs_cli_usage("token", "%s", usage_line);
     }
     struct gs_buffer lines = {0};
     struct gs_problem problem = {0};
     int error = 0;
-    for (uint32_t i = 0; i < options[1].count && error == 0; i++) {
+    for (uint32_t i = 0; i < id_count && error == 0; i++) {
         error = add_line(gs_slice_make(ids[i], strlen(ids[i])), INT64_MAX, &lines, &problem);
     }
     for (uint32_t i = 0; i < token_count && error == 0; i++) {
@@ -174,7 +171,7 @@ int gs_cli_token_revoke(int argc, char **argv) {
     if (error != 0) {
         return gs_cli_fail("token", "%s", problem.detail);
     }
-    gs_print("%u revoked in %s; send SIGHUP to the nodes to apply the change\n",
-             (unsigned)(token_count + options[1].count), path);
+    gs_print("%u revoked in %s; send SIGHUP to the nodes to apply the change\n", (unsigned)(token_count + id_count),
+             path);
     return 0;
 }

@@ -250,21 +250,18 @@ static int check_request(const char *action, const struct request *request) {
 int gs_cli_trust(int argc, char **argv) {
     struct request request = {0};
     struct gs_option options[] = {
-        {"file", &request.file, 1, 0, "trust file (required)"},
-        {"region", &request.region, 1, 0, "region name"},
-        {"key", &request.key, 1, 0, "public key in base64"},
-        {"cut", &request.cuts, 1, 0,
-         "revoke: for each origin (event log) of the key, the last sequence number that all regions still accept"},
-        {"key-file", &request.old_file, 1, 0, "rotate: current secret key"},
-        {"new-key-file", &request.new_file, 1, 0, "rotate: new secret key from `globalstate keygen`"},
-        {NULL, NULL, 0, 0, NULL},
+        {"file", "trust file (required)", .value = &request.file},
+        {"region", "region name", .value = &request.region},
+        {"key", "public key in base64", .value = &request.key},
+        {"cut",
+         "revoke: for each origin (event log) of the key, the last sequence number that all regions still accept",
+         .value = &request.cuts},
+        {"key-file", "rotate: current secret key", .value = &request.old_file},
+        {"new-key-file", "rotate: new secret key from `globalstate keygen`", .value = &request.new_file},
+        {0},
     };
     const char *action = NULL;
-    uint32_t words = 0;
-    int parsed = gs_options_parse("trust", usage_line, argc, argv, options, &action, 1, &words);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
+    const uint32_t words = gs_options_parse("trust", usage_line, argc, argv, options, &action, 1);
     if (words != 1 || (strcmp(action, "list") != 0 && strcmp(action, "add") != 0 && strcmp(action, "revoke") != 0 &&
                        strcmp(action, "rotate") != 0)) {
         return gs_cli_usage("trust", "specify an action: %s", usage_line);

@@ -17,7 +17,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { REPAIR_IS_DUE = -1 };
 
@@ -160,19 +159,16 @@ static int verify_store(const char *url, const struct gs_trust *trust, bool json
 int gs_cli_verify(int argc, char **argv) {
     const char *url = NULL;
     const char *trust_file = NULL;
+    bool json = false;
+    bool repairs = false;
     struct gs_option options[] = {
-        {"store", &url, 1, 0, "store to verify (default: DATABASE_URL)"},
-        {"trust", &trust_file, 1, 0, "trust file for verifying signatures"},
-        {"json", NULL, 1, 0, "print JSON"},
-        {"repair", NULL, 1, 0, "rebuild damaged derived data, and verify again"},
-        {NULL, NULL, 0, 0, NULL},
+        {"store", "store to verify (default: DATABASE_URL)", .value = &url},
+        {"trust", "trust file for verifying signatures", .value = &trust_file},
+        gs_option_json(&json),
+        {"repair", "rebuild damaged derived data, and verify again", .flag = &repairs},
+        {0},
     };
-    uint32_t words;
-    int parsed = gs_options_parse("verify", "[--store URL] [--trust FILE] [--repair] [--json]", argc, argv, options,
-                                  NULL, 0, &words);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
+    gs_options_parse("verify", "[--store URL] [--trust FILE] [--repair] [--json]", argc, argv, options, NULL, 0);
     url = url != NULL ? url : getenv("DATABASE_URL");
     if (url == NULL) {
         return gs_cli_usage("verify", "--store is required, unless DATABASE_URL is set");
@@ -182,7 +178,7 @@ int gs_cli_verify(int argc, char **argv) {
     if (trust_file != NULL && gs_trust_file_read(trust_file, &trust, &problem) != 0) {
         return gs_cli_fail("verify", "%s", problem.detail);
     }
-    int status = verify_store(url, trust_file != NULL ? &trust : NULL, options[2].count > 0, options[3].count > 0);
+    int status = verify_store(url, trust_file != NULL ? &trust : NULL, json, repairs);
     gs_trust_close(&trust);
     return status;
 }

@@ -28,6 +28,9 @@ PURE = {
     "uv_\\w+|PQ\\w+|redis\\w+|mg_\\w+|sqlite3_\\w+": "an adapter's library",
 }
 COMMANDS = {"v?f?printf|f?puts": "passes users' control characters to the terminal; use node/base/system/terminal.h"}
+HTTP_CALLERS = tuple(
+    f"node/cli/{name}.c" for name in ("http_client", "request", "sender", "shards", "regions", "backend/schema_client")
+)
 ASSERT = "vanishes with NDEBUG; return a GS_E… code, or use GS_ASSERT for a precondition (static_assert is welcome)"
 JSON_WRITERS = r"gs_json_(?!parse)\w+|gs_render_\w+|gs_document_write\w*|gs_\w+_write_(?:json|entries)"
 # node/model/render/README.md gives the reason for each of these.
@@ -65,6 +68,11 @@ def check(tree):
             bans.update(PURE)
         if path.startswith("node/cli/"):
             bans.update(COMMANDS)
+            if path.endswith(".c") and path not in HTTP_CALLERS:
+                bans["gs_http_client_(?:call|json)"] = "use gs_cli_request (node/cli/request.h)"
+            for line, text in enumerate(c_source.strip(tree.text(path)).splitlines(), 1):
+                if re.search(r"\boptions\[[0-9A-Z]", text):
+                    yield path, line, "option-index", "let the option name its variable (node/cli/options.h)"
         if path.startswith("node/core/") and path not in JSON_IN_CORE:
             bans[JSON_WRITERS] = "the core returns data; write JSON in node/model/render"
         for names, owners in OWN_WAITS.items():

@@ -260,6 +260,13 @@ class Calls(Sample):
     def test_banned_in_commands(self):
         self.expect_source("node/cli/bad.c", self.in_function("printf(a)"), "node/cli/bad.c:2: banned-call")
 
+    def test_raw_request_in_a_command(self):
+        self.expect_source("node/cli/bad.c", self.in_function("gs_http_client_call(a)"),
+                           "node/cli/bad.c:2: banned-call")
+
+    def test_option_read_by_position(self):
+        self.expect_source("node/cli/bad.c", self.in_function("g(options[4].given)"), "node/cli/bad.c:2: option-index")
+
     def test_banned_in_pure_folders(self):
         for call in ("time(NULL)", "gettimeofday(&a, NULL)", "clock_gettime(0, &a)", "randombytes_buf(a, 1)",
                      "crypto_sign_keypair(a, b)", "getenv(a)", "socket(1, 2, 3)", "fopen(a, b)", "open(a, 0)",

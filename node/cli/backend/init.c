@@ -62,12 +62,8 @@ static void print_next_steps(const char *directory) {
 
 int gs_cli_init(int argc, char **argv) {
     const char *directory = "";
-    uint32_t count = 0;
-    struct gs_option options[] = {{NULL, NULL, 0, 0, NULL}};
-    const int parsed = gs_options_parse("init", "DIR", argc, argv, options, &directory, 1, &count);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
+    struct gs_option options[] = {{0}};
+    gs_options_parse("init", "DIR", argc, argv, options, &directory, 1);
     if (directory[0] == '\0' || strlen(directory) > PATH_MAX - NAME_BYTES_MAX) {
         return gs_cli_usage("init", "specify the backend's directory: globalstate init game");
     }

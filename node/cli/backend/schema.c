@@ -6,8 +6,9 @@
 #include "node/cli/backend/schema_revision.h"
 #include "node/cli/backend/schema_shards.h"
 #include "node/cli/command_line.h"
+#include "node/cli/connection.h"
 #include "node/cli/options.h"
-#include "node/cli/regions.h"
+#include "node/cli/shards.h"
 
 #include <string.h>
 
@@ -47,49 +48,50 @@ static int export_all(struct gs_schema_session *session, bool splits_checks) {
     return status;
 }
 
-static const char *first_given(const struct gs_option *options, uint32_t count) {
-    for (uint32_t i = 0; i < count; i++) {
-        if (options[i].count > 0) {
-            return options[i].name;
+/* Returns the first given option among those of generate, whose help says so, or among the others. */
+static const char *first_given(const struct gs_option *options, bool of_generate) {
+    for (const struct gs_option *option = options; option->name != NULL; option++) {
+        if (option->given > 0 && (strncmp(option->help, "generate:", strlen("generate:")) == 0) == of_generate) {
+            return option->name;
         }
     }
     return NULL;
 }
 
 int gs_cli_schema(int argc, char **argv) {
-    enum { NODE_OPTIONS = 11, GENERATE_OPTIONS = 4 }; /* the two parts of `options` */
-    struct gs_schema_session session = {.client = {.url = "http://127.0.0.1:8087"}, .shards = {.command = "schema"}};
+    struct gs_schema_session session = {.shards = {.command = "schema"}};
     struct gs_generate_options generate = {0};
-    const char *token_file = NULL;
     const char *words[2] = {"", ""};
-    uint32_t count = 0;
+    bool splits_checks = false;
     struct gs_option options[] = {
-        {"dry-run", NULL, 1, 0, "apply, rollback: print the differences and contradictions, and store nothing"},
-        {"force", NULL, 1, 0, "apply, rollback: accept a schema that would fail with rename_conflict"},
-        {"strict", NULL, 1, 0, "apply, rollback: fail and store nothing if there is a warning"},
-        {"prune", NULL, 1, 0, "apply: also remove the schemas, actions and tables that have no file"},
-        {"pending-homes", NULL, 1, 0, "apply, rollback: accept that new homes wait for a suspended region"},
-        {"changed-types", NULL, 1, 0, "apply, rollback: accept that a column of a table changes its type"},
-        {"contradictions", NULL, 1, 0, "apply, rollback: with --strict, accept stored data that contradicts a schema"},
-        {"split-checks", NULL, 1, 0, "export: write a check only to TYPE.lua, and not to TYPE.json as well"},
-        {"url", &session.client.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
-        {"token-file", &token_file, 1, 0, "file containing a JWT; apply requires scope admin"},
-        {"shard", &session.shards.option, 1, 0, GS_SHARD_HELP_ALL},
-        {"language", &generate.language, 1, 0, "generate: csharp, typescript or lua"},
-        {"out", &generate.out, 1, 0, "generate: the folder for the generated file"},
-        {"namespace", &generate.name_space, 1, 0, "generate: the C# namespace (default GlobalState.Generated)"},
-        {"check", NULL, 1, 0, "generate: write nothing, and fail if the file is out of date"},
-        {NULL, NULL, 0, 0, NULL},
+        {"dry-run", "apply, rollback: print the differences and contradictions, and store nothing",
+         .flag = &session.is_dry_run},
+        {"force", "apply, rollback: accept a schema that would fail with rename_conflict",
+         .flag = &session.client.is_forced},
+        {"strict", "apply, rollback: fail and store nothing if there is a warning", .flag = &session.is_strict},
+        {"prune", "apply: also remove the schemas, actions and tables that have no file", .flag = &session.prunes},
+        {"pending-homes", "apply, rollback: accept that new homes wait for a suspended region",
+         .flag = &session.accepts_pending_homes},
+        {"changed-types", "apply, rollback: accept that a column of a table changes its type",
+         .flag = &session.accepts_changed_types},
+        {"contradictions", "apply, rollback: with --strict, accept stored data that contradicts a schema",
+         .flag = &session.accepts_contradictions},
+        {"split-checks", "export: write a check only to TYPE.lua, and not to TYPE.json as well",
+         .flag = &splits_checks},
+        gs_option_url(&session.shards, GS_URL_HELP),
+        gs_option_token_file(&session.shards, GS_TOKEN_HELP "; apply requires scope admin"),
+        gs_option_shard(&session.shards, GS_SHARD_HELP_ALL),
+        {"language", "generate: csharp, typescript or lua", .value = &generate.language},
+        {"out", "generate: the folder for the generated file", .value = &generate.out},
+        {"namespace", "generate: the C# namespace (default GlobalState.Generated)", .value = &generate.name_space},
+        {"check", "generate: write nothing, and fail if the file is out of date", .flag = &generate.only_checks},
+        {0},
     };
-    int parsed =
+    const uint32_t count =
         gs_options_parse("schema", "apply|export|generate DIR | history | rollback [ID] [--dry-run] [--url URL] …",
-                         argc, argv, options, words, 2, &count);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
-    generate.only_checks = gs_option_is_given(options, "check");
+                         argc, argv, options, words, 2);
     if (count == 2 && strcmp(words[0], "generate") == 0) {
-        const char *misplaced = first_given(options, NODE_OPTIONS);
+        const char *misplaced = first_given(options, false);
         return misplaced != NULL ? gs_cli_usage("schema", "--%s is not an option of generate", misplaced)
                                  : gs_schema_generate(words[1], &generate);
     }
@@ -100,44 +102,34 @@ int gs_cli_schema(int argc, char **argv) {
         return gs_cli_usage("schema", "specify apply, export or generate, and a directory: globalstate schema apply "
                                       "schemas/; or specify history or rollback");
     }
-    const char *misplaced = first_given(options + NODE_OPTIONS, GENERATE_OPTIONS);
+    const char *misplaced = first_given(options, true);
     if (misplaced != NULL) {
         return gs_cli_usage("schema", "--%s is an option of generate", misplaced);
     }
     session.client.directory = rolls_back ? NULL : words[1];
-    session.is_dry_run = options[0].count > 0;
-    session.client.is_forced = options[1].count > 0;
-    session.is_strict = options[2].count > 0;
-    session.prunes = options[3].count > 0;
     if (!applies && !rolls_back && (session.is_dry_run || session.client.is_forced || session.is_strict)) {
         return gs_cli_usage("schema", "--strict, --dry-run and --force are options of apply and rollback");
     }
-    session.accepts_pending_homes = gs_option_is_given(options, "pending-homes");
     if (!applies && !rolls_back && session.accepts_pending_homes) {
         return gs_cli_usage("schema", "--pending-homes is an option of apply and rollback");
     }
-    session.accepts_changed_types = gs_option_is_given(options, "changed-types");
     if (!applies && !rolls_back && session.accepts_changed_types) {
         return gs_cli_usage("schema", "--changed-types is an option of apply and rollback");
     }
-    session.accepts_contradictions = gs_option_is_given(options, "contradictions");
     if (!applies && !rolls_back && session.accepts_contradictions) {
         return gs_cli_usage("schema", "--contradictions is an option of apply and rollback");
     }
     if (!applies && session.prunes) {
         return gs_cli_usage("schema", "--prune is an option of apply");
     }
-    const bool splits_checks = gs_option_is_given(options, "split-checks");
     if (!exports && splits_checks) {
         return gs_cli_usage("schema", "--split-checks is an option of export");
     }
-    struct gs_buffer token = {0};
-    if (gs_region_token("schema", token_file, &token) != 0) {
+    if (!gs_connection_read_token(&session.shards)) {
         return 1;
     }
-    session.shards.url = session.client.url;
-    session.shards.token = (const char *)token.bytes;
-    session.client.http = gs_http_client_new(session.client.url, (const char *)token.bytes);
+    session.client.url = session.shards.url;
+    session.client.http = gs_http_client_new(session.client.url, session.shards.token);
     int status = session.client.http == NULL ? gs_cli_fail("schema", "out of memory")
                  : applies                   ? gs_schema_apply(&session)
                  : rolls_back                ? gs_schema_rollback(&session, words[1])
@@ -147,6 +139,5 @@ int gs_cli_schema(int argc, char **argv) {
     for (uint32_t i = 0; i < GS_SHARDS_MAX; i++) {
         gs_schema_folder_close(&session.lists[i]);
     }
-    gs_buffer_close(&token);
     return status;
 }

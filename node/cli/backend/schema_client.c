@@ -2,13 +2,14 @@
 
 #include "node/base/items.h"
 #include "node/cli/backend/schema_location.h"
+#include "node/cli/show.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-enum { RESPONSE_DEPTH_MAX = GS_VALUE_DEPTH_MAX + 8, TARGET_SIZE = 256, REFUSAL_SIZE = 512 };
+enum { TARGET_SIZE = 256, REFUSAL_SIZE = 512 };
 
 void gs_schema_client_close(struct gs_schema_client *client) {
     gs_http_client_free(client->http);
@@ -44,13 +45,11 @@ bool gs_schema_client_send(struct gs_schema_client *client, const char *method, 
                            struct gs_slice body) {
     struct gs_problem problem = {0};
     struct gs_http_answer *answer = &client->answer;
-    client->response.length = 0;
-    if (gs_http_client_call(client->http, method, target, body, NULL, answer, &problem) != 0) {
+    const bool is_json =
+        gs_http_client_json(client->http, method, target, body, answer, &client->response, &problem) == 0;
+    if (answer->status == 0) {
         return gs_schema_client_fail(client, "%s", problem.detail);
     }
-    const bool is_json = answer->body.length > 0 && gs_json_parse((const char *)answer->body.bytes, answer->body.length,
-                                                                  RESPONSE_DEPTH_MAX, &client->response, NULL) == 0;
-    client->response.length = is_json ? client->response.length : 0;
     return (is_json && answer->status == 200) || answer->status == 204 || fail_with_response(client, client->url, 0);
 }
 
@@ -91,9 +90,8 @@ static bool add_item(struct gs_schema_client *client, enum gs_file_kind kind, st
                    0 ||
                gs_schema_client_fail(client, "out of memory");
     }
-    const struct gs_slice listed = gs_map_text(item, "name");
     char name[TARGET_SIZE];
-    (void)snprintf(name, sizeof name, "%.*s", (int)listed.length, listed.length > 0 ? (const char *)listed.bytes : "");
+    gs_show_text(item, "name", name, sizeof name);
     return get(client, &(struct gs_schema_file){.kind = kind, .name = name}, stored);
 }
 

@@ -1,15 +1,17 @@
 /* `globalstate export-state` writes all aggregates of a type as a table or as JSON lines, which `globalstate import`
  * can read. For a table, the states first go to a temporary file, because the columns are known only at the end. */
 #include "node/base/clock.h"
+#include "node/base/items.h"
 #include "node/base/system/file.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
+#include "node/cli/connection.h"
 #include "node/cli/import_export/export_columns.h"
 #include "node/cli/import_export/import_fields.h"
 #include "node/cli/options.h"
-#include "node/cli/regions.h"
+#include "node/cli/request.h"
 #include "node/cli/shards.h"
-#include "node/service/request/json_walk.h"
+#include "node/cli/show.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -17,16 +19,14 @@
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
-enum { PAGE = 1000, RESPONSE_DEPTH = GS_VALUE_DEPTH_MAX + 8, RETRY_MS_MAX = 60000, PAUSE_MS = 200 };
+enum { PAGE = 1000, RETRY_MS_MAX = 60000, PAUSE_MS = 200 };
 
 struct exporting {
-    struct gs_region_view region;
+    struct gs_cli_client client;
     struct gs_shards shards;
     const char *type;
     bool is_table;
@@ -99,23 +99,13 @@ static void add_names(struct gs_slice item, struct gs_slice names, struct gs_buf
     gs_buffer_append(out, names.bytes, names.length);
 }
 
-/* Returns the length of the page's array `name`, or 0 if there is none. */
-static uint32_t open_array(struct gs_slice page, const char *name, struct gs_reader *ret_reader) {
-    struct gs_slice array = gs_map_get(page, name);
-    gs_reader_init(ret_reader, array.bytes, array.length);
-    ret_reader->nodes_left = UINT32_MAX;
-    return array.length > 0 && gs_value_kind(array) == GS_KIND_ARRAY ? gs_read_array(ret_reader, UINT32_MAX) : 0;
-}
-
 static int take_items(struct exporting *exporting, struct gs_slice page) {
-    struct gs_reader reader;
-    struct gs_reader lists;
+    struct gs_items lists = gs_show_items(page, "usedNames");
     struct gs_buffer extended = {0};
-    bool has_names = open_array(page, "usedNames", &lists) > 0;
     int status = 0;
-    for (uint32_t left = open_array(page, "items", &reader); left > 0 && status == 0; left--) {
-        struct gs_slice item = gs_skip_value(&reader);
-        struct gs_slice names = has_names ? gs_skip_value(&lists) : (struct gs_slice){0};
+    for (struct gs_items each = gs_show_items(page, "items"); status == 0 && gs_items_next(&each);) {
+        struct gs_slice item = each.value;
+        struct gs_slice names = gs_items_next(&lists) ? lists.value : (struct gs_slice){0};
         if (names.length > 1) {
             extended.length = 0;
             add_names(item, names, &extended);
@@ -135,39 +125,13 @@ static int take_items(struct exporting *exporting, struct gs_slice page) {
 }
 
 /* Fetches one page. After the first page, it retries while the node is briefly unavailable. */
-static int ask(const struct exporting *exporting, const char *path, bool is_first, struct gs_http_answer *answer,
-               struct gs_problem *problem) {
-    uint64_t end = gs_mono_ms() + (is_first ? 0 : RETRY_MS_MAX);
-    int error = 0;
-    while (gs_http_may_try_again(error = gs_http_client_call(exporting->region.client, "GET", path,
-                                                             (struct gs_slice){0}, NULL, answer, problem),
-                                 answer->status) &&
+static long ask(struct gs_cli_client *client, const char *path, bool is_first) {
+    const uint64_t end = gs_mono_ms() + (is_first ? 0 : RETRY_MS_MAX);
+    while ((gs_cli_send(client, "GET", NULL, "%s", path) == 0 || gs_http_may_try_again(0, client->answer.status)) &&
            gs_mono_ms() < end) {
-        nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
+        gs_cli_pause(PAUSE_MS);
     }
-    return error;
-}
-
-/* Parses a page. If the page or a state exceeds the parser's limit on values, each member is parsed separately. */
-static int parse(struct gs_slice text, int depth, struct gs_buffer *out, struct gs_problem *problem) {
-    size_t begin = out->length;
-    uint32_t count = 0;
-    int error = gs_json_parse((const char *)text.bytes, text.length, depth, out, problem);
-    struct gs_json_walk walk = gs_json_walk_into(text);
-    while (error == GS_ETOOBIG && gs_json_walk_next(&walk)) {
-        count++;
-    }
-    if (count == 0) {
-        return error;
-    }
-    out->length = begin;
-    (walk.is_map ? gs_write_map : gs_write_array)(out, count);
-    error = 0;
-    for (walk = gs_json_walk_into(text); error == 0 && gs_json_walk_next(&walk);) {
-        error = walk.is_map ? parse(walk.name, 1, out, problem) : 0;
-        error = error != 0 ? error : parse(gs_json_walk_value(&walk), depth - 1, out, problem);
-    }
-    return error;
+    return client->answer.status;
 }
 
 /* True if the node rejected the request because it is older than release 0.4. */
@@ -181,68 +145,56 @@ static bool lacks_names(const struct gs_http_answer *answer) {
 
 /* Fetches all pages. */
 static int fetch(struct exporting *exporting) {
-    struct gs_http_answer answer = {0};
+    struct gs_cli_client *client = &exporting->client;
     struct gs_buffer path = {0};
-    struct gs_buffer page = {0};
     struct gs_slice next = {0};
     int status = 0;
     bool wants_names = !exporting->values_only;
     bool repeats = false;
     do {
-        struct gs_problem problem = {0};
         path.length = 0;
         gs_buffer_printf(&path, "/state/%s?limit=%d%s%.*s", exporting->type, PAGE, next.length > 0 ? "&cursor=" : "",
                          (int)next.length, next.length > 0 ? (const char *)next.bytes : "");
         gs_buffer_text(&path, wants_names ? "&usedNames=true" : "");
         gs_buffer_byte(&path, '\0');
         repeats = false;
-        page.length = 0;
-        if (path.failed != 0 || ask(exporting, (const char *)path.bytes, next.length == 0, &answer, &problem) != 0) {
-            status = gs_cli_fail("export-state", "%s", problem.detail);
-        } else if (wants_names && lacks_names(&answer)) {
+        if (path.failed != 0 || ask(client, (const char *)path.bytes, next.length == 0) == 0) {
+            status = gs_cli_fail("export-state", "%s", path.failed != 0 ? "out of memory" : client->problem.detail);
+        } else if (wants_names && lacks_names(&client->answer)) {
             gs_print_to(stderr, "warning: this node is too old to export used `once` names, so players could claim "
                                 "their one-time rewards again after an import\n");
             wants_names = false;
             repeats = true;
-        } else if (answer.status != 200) {
+        } else if (client->answer.status != 200) {
             char why[GS_PROBLEM_DETAIL_MAX];
-            gs_http_answer_refusal(&answer, why, sizeof why);
-            status = gs_cli_fail("export-state", "%s returned %s", exporting->region.url, why);
-        } else if (parse(gs_slice_make(answer.body.bytes, answer.body.length), RESPONSE_DEPTH, &page, &problem) != 0) {
-            status = gs_cli_fail("export-state", "%s returned invalid JSON: %s", exporting->region.url, problem.detail);
+            gs_http_answer_refusal(&client->answer, why, sizeof why);
+            status = gs_cli_fail("export-state", "%s returned %s", exporting->shards.url, why);
+        } else if (gs_cli_check(client) != 0) {
+            status = 1;
         } else {
-            status = take_items(exporting, gs_slice_make(page.bytes, page.length));
-            next = gs_map_text(gs_slice_make(page.bytes, page.length), "next");
+            status = take_items(exporting, client->json);
+            next = gs_map_text(client->json, "next");
         }
     } while (status == 0 && (repeats || next.length > 0));
-    gs_buffer_close(&answer.body);
     gs_buffer_close(&path);
-    gs_buffer_close(&page);
     return status;
 }
 
 /* A token without the scope admin cannot list timers, and gets no warning. */
-static void warn_about_timers(const struct exporting *exporting) {
-    struct gs_http_answer answer = {0};
-    struct gs_problem problem = {0};
-    char path[PATH_MAX];
-    (void)snprintf(path, sizeof path, "/timers?limit=1&type=%s", exporting->type);
-    if (ask(exporting, path, true, &answer, &problem) == 0 && answer.status == 200) {
-        const struct gs_slice page = gs_slice_make(answer.body.bytes, answer.body.length);
-        struct gs_json_walk items = gs_json_walk_into(gs_json_member(page, "items"));
-        if (gs_json_walk_next(&items) || gs_json_string(gs_json_member(page, "next")).length > 0) {
+static void warn_about_timers(struct exporting *exporting) {
+    if (gs_cli_send(&exporting->client, "GET", NULL, "/timers?limit=1&type=%s", exporting->type) == 200) {
+        const struct gs_slice page = exporting->client.json;
+        if (gs_show_items(page, "items").left > 0 || gs_map_text(page, "next").length > 0) {
             gs_print_to(stderr,
                         "warning: aggregates of type %s have pending timers, which the export omits; GET "
                         "/timers?type=%s lists them\n",
                         exporting->type, exporting->type);
         }
     }
-    gs_buffer_close(&answer.body);
 }
 
 static int fetch_shards(struct exporting *exporting) {
     while (gs_shards_next(&exporting->shards)) {
-        gs_http_client_name_shard(exporting->region.client, exporting->shards.current);
         gs_shards_record(&exporting->shards, fetch(exporting));
         warn_about_timers(exporting);
     }
@@ -348,51 +300,37 @@ static bool read_style(const char *format, const char *sheet, struct exporting *
     return true;
 }
 
-enum { VALUES_ONLY = 1 }; /* the index of that option */
-
 int gs_cli_export_state(int argc, char **argv) {
     struct exporting exporting = {.shards = {.command = "export-state"}, .style = {.id = "id"}};
-    const char *url = "http://127.0.0.1:8087";
-    const char *token_file = NULL;
     const char *format = "csv";
     const char *sheet = NULL;
     const char *out = NULL;
     struct gs_option options[] = {
-        {"type", &exporting.type, 1, 0, "aggregate type (required)"},
-        {"values-only", NULL, 1, 0, "omit the used `once` names, which keep rewards from being paid again"},
-        {"format", &format, 1, 0, "csv (default) or jsonl"},
-        {"excel", &sheet, 1, 0, "format for Excel in a locale whose decimal mark is point (1.5) or comma (1,5)"},
-        {"id", &exporting.style.id, 1, 0, "name of the id column (default: id)"},
-        {"out", &out, 1, 0, "output file (default: standard output)"},
-        {"url", &url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
-        {"token-file", &token_file, 1, 0, "file containing a JWT"},
-        {"shard", &exporting.shards.option, 1, 0, GS_SHARD_HELP_ALL},
-        {NULL, NULL, 0, 0, NULL},
+        {"type", "aggregate type (required)", .value = &exporting.type},
+        {"values-only", "omit the used `once` names, which keep rewards from being paid again",
+         .flag = &exporting.values_only},
+        {"format", "csv (default) or jsonl", .value = &format},
+        {"excel", "format for Excel in a locale whose decimal mark is point (1.5) or comma (1,5)", .value = &sheet},
+        {"id", "name of the id column (default: id)", .value = &exporting.style.id},
+        {"out", "output file (default: standard output)", .value = &out},
+        gs_option_url(&exporting.shards, GS_URL_HELP),
+        gs_option_token_file(&exporting.shards, GS_TOKEN_HELP),
+        gs_option_shard(&exporting.shards, GS_SHARD_HELP_ALL),
+        {0},
     };
-    uint32_t words = 0;
-    int parsed = gs_options_parse("export-state", "--type TYPE [--format csv|jsonl] [--out FILE] …", argc, argv,
-                                  options, NULL, 0, &words);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
+    gs_options_parse("export-state", "--type TYPE [--format csv|jsonl] [--out FILE] …", argc, argv, options, NULL, 0);
     if (exporting.type == NULL) {
         return gs_cli_usage("export-state", "--type is required");
     }
     if (!read_style(format, sheet, &exporting)) {
         return 2;
     }
-    exporting.values_only = options[VALUES_ONLY].count > 0;
-    struct gs_buffer token = {0};
-    if (gs_region_token("export-state", token_file, &token) != 0) {
+    if (!gs_connection_read_token(&exporting.shards)) {
         return 1;
     }
-    exporting.shards.url = url;
-    exporting.shards.token = (const char *)token.bytes;
-    int status = gs_region_open(&exporting.region, url, (const char *)token.bytes) != 0
-                     ? gs_cli_fail("export-state", "out of memory")
-                     : gs_shards_select_all(&exporting.shards);
+    exporting.client.shards = &exporting.shards;
+    int status = gs_shards_select_all(&exporting.shards);
     status = status != 0 ? status : run(&exporting, out);
-    gs_region_close(&exporting.region);
-    gs_buffer_close(&token);
+    gs_cli_client_close(&exporting.client);
     return status;
 }

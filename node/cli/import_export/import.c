@@ -4,14 +4,15 @@
 #include "node/base/clock.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
+#include "node/cli/connection.h"
 #include "node/cli/import_export/import_fields.h"
 #include "node/cli/import_export/import_known.h"
 #include "node/cli/import_export/import_send.h"
 #include "node/cli/import_export/import_show.h"
 #include "node/cli/options.h"
 #include "node/cli/progress.h"
-#include "node/cli/regions.h"
 #include "node/cli/sender.h"
+#include "node/cli/shards.h"
 #include "node/sheet/ids.h"
 #include "node/sheet/spelled.h"
 
@@ -34,8 +35,6 @@ struct import {
     const char *path;
     const char *type;
     const char *event_type;
-    const char *url;
-    struct gs_buffer token;
     bool json, dry, again, has_dialect;
     struct gs_sheet_options options;
     struct gs_import_column_options wishes;
@@ -113,10 +112,8 @@ static int open_file(struct import *import) {
 static int ask_node(struct import *import) {
     struct gs_problem problem = {0};
     struct gs_layout layout = {0};
-    import->shards.url = import->url;
-    import->shards.token = (const char *)import->token.bytes;
     import->shards.end = 1; /* for a dry run without a node */
-    int error = gs_layout_read(import->url, import->shards.token, GS_IMPORT_ASK_S, &layout, &problem);
+    int error = gs_layout_read(import->shards.url, import->shards.token, GS_IMPORT_ASK_S, &layout, &problem);
     int status = error == 0 ? gs_shards_select_in(&import->shards, &layout) : 0;
     if (status != 0) {
         return status;
@@ -315,8 +312,7 @@ static int check_replaced(struct import *import) {
     while (gs_shards_next(shards)) {
         struct gs_problem problem = {0};
         struct gs_import_replaced *replaced = &import->replaced[shards->current.index];
-        if (gs_import_replaced_find(replaced, shards->url, shards->token, shards->current, import->type,
-                                    import->event_type, &problem) != 0) {
+        if (gs_import_replaced_find(replaced, shards, import->type, import->event_type, &problem) != 0) {
             gs_print_to(stderr, "warning: cannot determine whether another import has changed the skipped rows: %s\n",
                         problem.detail);
         }
@@ -383,7 +379,6 @@ static void close_import(struct import *import) {
         gs_import_replaced_close(&import->replaced[i]);
     }
     gs_import_known_close(&import->known);
-    gs_buffer_close(&import->token);
     if (import->file > STDIN_FILENO) {
         close(import->file);
     }
@@ -438,53 +433,44 @@ static bool is_name(const char *text) {
            strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.:-") == length;
 }
 
-/* The indexes of the options whose occurrences are counted. */
-enum { DRY_RUN = 2, COLUMN = 3, TEXT = 4, NUMBERS = 5, TRUST_IDS = 12, AGAIN = 13, SKIP_RULES = 14, JSON = 17 };
-
 int gs_cli_import(int argc, char **argv) {
-    struct import import = {
-        .url = "http://127.0.0.1:8087", .options = {.id = "id"}, .file = -1, .shards = {.command = "import"}};
+    struct import import = {.options = {.id = "id"}, .file = -1, .shards = {.command = "import"}};
     struct words given = {0};
-    const char *token_file = NULL;
     const char *columns[WISHES_MAX];
     const char *texts[WISHES_MAX];
     const char *numbers[WISHES_MAX];
+    bool skips_rules = false;
     struct gs_option options[] = {
-        {"type", &import.type, 1, 0, "aggregate type (required)"},
-        {"id", &import.options.id, 1, 0, "name of the id column (default: id)"},
-        {"dry-run", NULL, 1, 0, "preview columns and rejected rows without writing"},
-        {"column", columns, WISHES_MAX, 0, "\"NAME=FIELD\" maps a column to a field; \"NAME=\" skips it"},
-        {"text", texts, WISHES_MAX, 0, "import this column as text, without converting numbers or dates"},
-        {"numbers", numbers, WISHES_MAX, 0, "import this column's cells or list elements as numbers"},
-        {"dialect", &given.dialect, 1, 0,
-         "quoted (default), plain (quotes are ordinary text) or database (plain, with backslash escapes)"},
-        {"decimal", &given.decimal, 1, 0, "decimal mark: point or comma (default: detected from the file)"},
-        {"dates", &given.dates, 1, 0, "date order: day-first or month-first (default: detected from the file)"},
-        {"encoding", &import.options.encoding, 1, 0,
-         "file encoding, such as WINDOWS-1250 (default: detected from the file)"},
-        {"separator", &given.separator, 1, 0,
-         "cell separator: one character, or tab (default: detected from the file)"},
-        {"empty", &import.options.empty, 1, 0, "value that means an empty cell, like n/a"},
-        {"trust-ids", NULL, 1, 0, "accept ids that a spreadsheet may have altered"},
-        {"again", NULL, 1, 0, "also write the rows that were imported from this file in the last 24 hours"},
-        {"skip-rules", NULL, 1, 0, "skip transitions, maxGain and the check (needs the scope admin)"},
-        {"url", &import.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
-        {"token-file", &token_file, 1, 0, "file containing a JWT"},
-        {"json", NULL, 1, 0, "print JSON"},
-        {"shard", &import.shards.option, 1, 0,
-         "with shards: import only the rows of this shard (default: all rows, through the router)"},
-        {"move-homes", NULL, 1, 0, GS_MOVE_HOMES_HELP},
-        {NULL, NULL, 0, 0, NULL},
+        {"type", "aggregate type (required)", .value = &import.type},
+        {"id", "name of the id column (default: id)", .value = &import.options.id},
+        {"dry-run", "preview columns and rejected rows without writing", .flag = &import.dry},
+        {"column", "\"NAME=FIELD\" maps a column to a field; \"NAME=\" skips it", .value = columns, .max = WISHES_MAX,
+         .count = &import.wishes.column_count},
+        {"text", "import this column as text, without converting numbers or dates", .value = texts, .max = WISHES_MAX,
+         .count = &import.wishes.text_count},
+        {"numbers", "import this column's cells or list elements as numbers", .value = numbers, .max = WISHES_MAX,
+         .count = &import.wishes.number_count},
+        {"dialect", "quoted (default), plain (quotes are ordinary text) or database (plain, with backslash escapes)",
+         .value = &given.dialect},
+        {"decimal", "decimal mark: point or comma (default: detected from the file)", .value = &given.decimal},
+        {"dates", "date order: day-first or month-first (default: detected from the file)", .value = &given.dates},
+        {"encoding", "file encoding, such as WINDOWS-1250 (default: detected from the file)",
+         .value = &import.options.encoding},
+        {"separator", "cell separator: one character, or tab (default: detected from the file)",
+         .value = &given.separator},
+        {"empty", "value that means an empty cell, like n/a", .value = &import.options.empty},
+        {"trust-ids", "accept ids that a spreadsheet may have altered", .flag = &import.ids.is_trusted},
+        {"again", "also write the rows that were imported from this file in the last 24 hours", .flag = &import.again},
+        {"skip-rules", "skip transitions, maxGain and the check (needs the scope admin)", .flag = &skips_rules},
+        gs_option_url(&import.shards, GS_URL_HELP),
+        gs_option_token_file(&import.shards, GS_TOKEN_HELP),
+        gs_option_json(&import.json),
+        gs_option_shard(&import.shards,
+                        "with shards: import only the rows of this shard (default: all rows, through the router)"),
+        gs_option_move_homes(),
+        {0},
     };
-    uint32_t words = 0;
-    int parsed = gs_options_parse("import", "FILE --type TYPE [--id COLUMN] [--dry-run] …", argc, argv, options,
-                                  &import.path, 1, &words);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
-    if (gs_option_is_given(options, "move-homes")) {
-        gs_sender_move_homes();
-    }
+    gs_options_parse("import", "FILE --type TYPE [--id COLUMN] [--dry-run] …", argc, argv, options, &import.path, 1);
     if (import.type != NULL && !is_name(import.type)) {
         return gs_cli_usage("import", "\"%s\" is not a type name (up to 128 characters from A-Z a-z 0-9 _ . : -)",
                             import.type);
@@ -495,18 +481,11 @@ int gs_cli_import(int argc, char **argv) {
     if (!read_words(&given, &import)) {
         return 2;
     }
-    import.dry = options[DRY_RUN].count > 0;
     import.wishes.columns = columns;
-    import.wishes.column_count = options[COLUMN].count;
     import.wishes.texts = texts;
-    import.wishes.text_count = options[TEXT].count;
     import.wishes.numbers = numbers;
-    import.wishes.number_count = options[NUMBERS].count;
-    import.ids.is_trusted = options[TRUST_IDS].count > 0;
-    import.again = options[AGAIN].count > 0;
-    import.event_type = options[SKIP_RULES].count > 0 ? GS_IMPORT_EVENT_TYPE : "state.import";
-    import.json = options[JSON].count > 0;
-    int status = gs_region_token("import", token_file, &import.token) != 0 ? 1 : run(&import);
+    import.event_type = skips_rules ? GS_IMPORT_EVENT_TYPE : "state.import";
+    int status = !gs_connection_read_token(&import.shards) ? 1 : run(&import);
     close_import(&import);
     return status;
 }

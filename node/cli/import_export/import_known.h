@@ -3,7 +3,7 @@
 #ifndef GS_NODE_CLI_IMPORT_EXPORT_IMPORT_KNOWN_H
 #define GS_NODE_CLI_IMPORT_EXPORT_IMPORT_KNOWN_H
 
-#include "node/cli/http_client.h"
+#include "node/cli/request.h"
 #include "node/cli/shards.h"
 #include "node/sheet/ids.h"
 
@@ -27,9 +27,8 @@ int gs_import_known_read(struct gs_import_known *known, const struct gs_shards *
                          struct gs_sheet_ids *ids, struct gs_problem *problem);
 void gs_import_known_close(struct gs_import_known *known);
 
-/* Sends a GET, and appends the body of a 200 response to `ret_value` as canonical MessagePack. A 404 is not an error;
- * other statuses return GS_EINVAL. */
-int gs_import_ask(struct gs_http_client *client, const char *url, const char *path, struct gs_buffer *ret_value,
-                  long *ret_status, struct gs_problem *problem);
+/* Returns 0 if the client's last response is JSON with status 200, or has status 404. Otherwise it returns GS_EINVAL,
+ * or the request's error if there was no response. */
+int gs_import_check(const struct gs_cli_client *client, struct gs_problem *problem);
 
 #endif

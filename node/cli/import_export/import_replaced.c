@@ -1,12 +1,15 @@
 #include "node/cli/import_export/import_replaced.h"
 
+#include "node/base/items.h"
 #include "node/cli/import_export/import_known.h"
+#include "node/cli/request.h"
+#include "node/cli/show.h"
 
 #include <globalstate/json.h>
 
 #include <stdio.h>
 
-enum { DEPTH = GS_VALUE_DEPTH_MAX + 8, PATH_SIZE = 256 };
+enum { DEPTH = GS_VALUE_DEPTH_MAX + 8 };
 
 struct entry {
     struct gs_table_entry entry;
@@ -32,23 +35,13 @@ static void remember(struct gs_import_replaced *replaced, struct gs_table *table
     }
 }
 
-/* Returns the length of the array `name` in `map`, or 0 if there is none. */
-static uint32_t open_array(struct gs_slice map, const char *name, struct gs_reader *ret_reader) {
-    struct gs_slice array = gs_map_get(map, name);
-    gs_reader_init(ret_reader, array.bytes, array.length);
-    ret_reader->nodes_left = UINT32_MAX;
-    return gs_value_kind(array) == GS_KIND_ARRAY ? gs_read_array(ret_reader, UINT32_MAX) : 0;
-}
-
 void gs_import_replaced_note(struct gs_import_replaced *replaced, struct gs_slice json) {
     struct gs_buffer answer = {0};
     struct gs_problem problem = {0};
-    struct gs_reader reader;
     int error = gs_json_parse((const char *)json.bytes, json.length, DEPTH, &answer, &problem);
     replaced->failed = error != 0 ? error : replaced->failed;
-    for (uint32_t left = error == 0 ? open_array(gs_slice_make(answer.bytes, answer.length), "events", &reader) : 0;
-         left > 0; left--) {
-        struct gs_slice id = gs_map_text(gs_skip_value(&reader), "eventId");
+    for (struct gs_items each = gs_show_items(gs_contents_of(&answer), "events"); error == 0 && gs_items_next(&each);) {
+        struct gs_slice id = gs_map_text(each.value, "eventId");
         if (id.length > 0) {
             remember(replaced, &replaced->own, id, id);
         }
@@ -62,9 +55,8 @@ static bool see_event(struct gs_import_replaced *replaced, struct gs_slice event
     bool is_own = gs_table_find(&replaced->own, gs_map_text(event, "eventId")) != NULL;
     struct gs_slice id = gs_map_text(event, "aggregateId");
     struct gs_buffer key = {0};
-    struct gs_reader reader;
-    for (uint32_t left = open_array(event, "ops", &reader); left > 0; left--) {
-        struct gs_slice operation = gs_skip_value(&reader);
+    for (struct gs_items each = gs_show_items(event, "ops"); gs_items_next(&each);) {
+        struct gs_slice operation = each.value;
         struct gs_slice path = gs_map_text(operation, "path");
         key.length = 0;
         gs_buffer_append(&key, id.bytes, id.length);
@@ -85,32 +77,23 @@ static bool see_event(struct gs_import_replaced *replaced, struct gs_slice event
     return is_own;
 }
 
-int gs_import_replaced_find(struct gs_import_replaced *replaced, const char *url, const char *token,
-                            struct gs_shard shard, const char *type, const char *event_type,
-                            struct gs_problem *problem) {
-    struct gs_http_client *client = gs_http_client_new(url, token);
-    gs_http_client_name_shard(client, shard);
-    struct gs_buffer page = {0};
+int gs_import_replaced_find(struct gs_import_replaced *replaced, const struct gs_shards *shards, const char *type,
+                            const char *event_type, struct gs_problem *problem) {
+    struct gs_cli_client client = {.shards = shards};
     struct gs_slice next = gs_slice_make("", 0);
     size_t unseen = replaced->own.count;
-    int error = client != NULL ? replaced->failed : GS_ENOMEM;
+    int error = replaced->failed;
     for (bool more = true; error == 0 && more && unseen > 0; more = next.length > 0) {
-        char path[PATH_SIZE];
-        long status = 0;
-        struct gs_reader reader;
-        (void)snprintf(path, sizeof path, "/history?eventType=%s&limit=1000&type=%s%s%.*s", event_type, type,
-                       next.length > 0 ? "&cursor=" : "", (int)next.length, (const char *)next.bytes);
-        page.length = 0;
-        error = gs_import_ask(client, url, path, &page, &status, problem);
-        struct gs_slice answer = gs_slice_make(page.bytes, error == 0 ? page.length : 0);
-        for (uint32_t left = open_array(answer, "events", &reader); left > 0 && unseen > 0; left--) {
-            unseen -= see_event(replaced, gs_skip_value(&reader));
+        (void)gs_cli_send(&client, "GET", NULL, "/history?eventType=%s&limit=1000&type=%s%s%.*s", event_type, type,
+                          next.length > 0 ? "&cursor=" : "", (int)next.length, (const char *)next.bytes);
+        error = gs_import_check(&client, problem);
+        for (struct gs_items each = gs_show_items(client.json, "events"); unseen > 0 && gs_items_next(&each);) {
+            unseen -= see_event(replaced, each.value);
         }
-        next = gs_map_text(answer, "next");
+        next = gs_map_text(client.json, "next");
         error = error != 0 ? error : replaced->failed;
     }
-    gs_buffer_close(&page);
-    gs_http_client_free(client);
+    gs_cli_client_close(&client);
     return error != 0 && problem->code == 0 ? gs_problem_set(problem, error, "", "%s", gs_error_message(error)) : error;
 }
 

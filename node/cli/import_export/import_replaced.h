@@ -5,8 +5,8 @@
 #ifndef GS_NODE_CLI_IMPORT_EXPORT_IMPORT_REPLACED_H
 #define GS_NODE_CLI_IMPORT_EXPORT_IMPORT_REPLACED_H
 
-#include "node/base/shard.h"
 #include "node/base/table.h"
+#include "node/cli/shards.h"
 
 #include <globalstate/error.h>
 
@@ -25,11 +25,10 @@ struct gs_import_replaced {
  * for a known Idempotency-Key, and is borrowed. This function is not thread-safe. */
 void gs_import_replaced_note(struct gs_import_replaced *replaced, struct gs_slice json);
 /* Counts the rows that another import has changed since an earlier run of this import wrote them, and sets `count` and
- * `first` in `replaced`. It reads the type's import events from the newest back to that run's oldest. Returns an error,
- * with the reason in `problem`, if the history cannot be read. */
-int gs_import_replaced_find(struct gs_import_replaced *replaced, const char *url, const char *token,
-                            struct gs_shard shard, const char *type, const char *event_type,
-                            struct gs_problem *problem);
+ * `first` in `replaced`. It reads the type's import events in the current shard, from the newest back to that run's
+ * oldest. Returns an error, with the reason in `problem`, if the history cannot be read. */
+int gs_import_replaced_find(struct gs_import_replaced *replaced, const struct gs_shards *shards, const char *type,
+                            const char *event_type, struct gs_problem *problem);
 void gs_import_replaced_close(struct gs_import_replaced *replaced);
 
 #endif

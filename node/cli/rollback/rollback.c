@@ -7,7 +7,6 @@
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
-#include "node/cli/regions.h"
 #include "node/cli/rollback/rollback_advice.h"
 #include "node/cli/rollback/rollback_erasures.h"
 #include "node/cli/rollback/rollback_trace.h"
@@ -16,6 +15,8 @@
 #include "node/model/revocable.h"
 
 #include "gossip/batch.h"
+#include "node/cli/connection.h"
+#include "node/cli/shards.h"
 
 #include <globalstate/json_document.h>
 
@@ -31,7 +32,6 @@ struct command {
     struct gs_event_filter filter;
     struct gs_rollback_options options;
     uint64_t connections;
-    const char *token_file;
     bool is_dry_run, is_confirmed, wants_json, accepts_erasures;
     struct gs_buffer json;
     struct gs_found_events found;
@@ -214,7 +214,7 @@ static void print_take_back(struct command *command) {
         gs_rollback_write_take_back(&command->shards, &command->found, command->options.reason, &line);
     gs_buffer_text(&line, command->options.keeps_timers ? " --keep-timers" : "");
     gs_rollback_write_flag("url", command->shards.url, &line);
-    gs_rollback_write_flag("token-file", command->token_file, &line);
+    gs_rollback_write_flag("token-file", command->shards.token_file, &line);
     gs_rollback_write_flag("shard", command->shards.option, &line);
     if (line.failed == 0) {
         gs_print("To take back this run%s:\n  %.*s\n",
@@ -346,73 +346,57 @@ static int check_arguments(const struct command *command) {
 }
 
 int gs_cli_rollback(int argc, char **argv) {
-    struct command command = {.shards = {.command = "rollback", .url = "http://127.0.0.1:8087"},
-                              .filter.until_ms = UINT64_MAX};
+    struct command command = {.shards = {.command = "rollback"}, .filter.until_ms = UINT64_MAX};
     const char *since = NULL;
     const char *until = NULL;
     const char *connections = "16";
     const char *kept_types[GS_CONSEQUENCES_KEPT_TYPES_MAX];
     struct gs_option options[] = {
-        {"since", &since, 1, 0, "cancel events from this time on (RFC 3339)"},
-        {"until", &until, 1, 0, "cancel events up to and including this time (default: now)"},
-        {"event-type", &command.filter.event_type, 1, 0, "cancel only events of this type, or calls of this action"},
-        {"subject", &command.filter.subject, 1, 0, "cancel only events by or for this subject, such as player:SUB"},
-        {"actor", &command.filter.actor, 1, 0, "cancel only events that this subject wrote"},
-        {"reason", &command.options.reason, 1, 0, "the reason, which is stored in each rollback event"},
-        {"dry-run", NULL, 1, 0,
-         "print the differences (with scope state:read) and the consequences, and write nothing"},
-        {"yes", NULL, 1, 0, "do not ask for confirmation"},
-        {"follow", NULL, 1, 0, "also cancel the later events that could not have happened without these"},
-        {"keep", kept_types, GS_CONSEQUENCES_KEPT_TYPES_MAX, 0, "never follow into events of this type (repeatable)"},
-        {"keep-timers", NULL, 1, 0, "neither remove nor restore timers, so that a canceled run is not repeated"},
-        {"no-consequences", NULL, 1, 0, "skip the search for dependent events and other consequences"},
-        {"take-back", &command.filter.taken_back, 1, 0, "cancel the period's rollbacks that have this reason"},
-        {"despite-erasures", NULL, 1, 0, "with --subject, proceed although an erasure may leave the subject a gain"},
-        {"json", NULL, 1, 0, "print JSON"},
-        {"url", &command.shards.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
-        {"token-file", &command.token_file, 1, 0,
-         "file containing a JWT with scopes events:read, state:write and sync:read"},
-        {"shard", &command.shards.option, 1, 0, GS_SHARD_HELP_ALL},
-        {"connections", &connections, 1, 0, "number of concurrent requests (default 16)"},
-        {"move-homes", NULL, 1, 0, GS_MOVE_HOMES_HELP},
-        {NULL, NULL, 0, 0, NULL},
+        {"since", "cancel events from this time on (RFC 3339)", .value = &since},
+        {"until", "cancel events up to and including this time (default: now)", .value = &until},
+        {"event-type", "cancel only events of this type, or calls of this action", .value = &command.filter.event_type},
+        {"subject", "cancel only events by or for this subject, such as player:SUB", .value = &command.filter.subject},
+        {"actor", "cancel only events that this subject wrote", .value = &command.filter.actor},
+        {"reason", "the reason, which is stored in each rollback event", .value = &command.options.reason},
+        {"dry-run", "print the differences (with scope state:read) and the consequences, and write nothing",
+         .flag = &command.is_dry_run},
+        {"yes", "do not ask for confirmation", .flag = &command.is_confirmed},
+        {"follow", "also cancel the later events that could not have happened without these",
+         .flag = &command.options.follows},
+        {"keep", "never follow into events of this type (repeatable)", .value = kept_types,
+         .max = GS_CONSEQUENCES_KEPT_TYPES_MAX, .count = &command.options.kept_type_count},
+        {"keep-timers", "neither remove nor restore timers, so that a canceled run is not repeated",
+         .flag = &command.options.keeps_timers},
+        {"no-consequences", "skip the search for dependent events and other consequences",
+         .flag = &command.options.skips_search},
+        {"take-back", "cancel the period's rollbacks that have this reason", .value = &command.filter.taken_back},
+        {"despite-erasures", "with --subject, proceed although an erasure may leave the subject a gain",
+         .flag = &command.accepts_erasures},
+        gs_option_json(&command.wants_json),
+        gs_option_url(&command.shards, GS_URL_HELP),
+        gs_option_token_file(&command.shards, GS_TOKEN_HELP " with scopes events:read, state:write and sync:read"),
+        gs_option_shard(&command.shards, GS_SHARD_HELP_ALL),
+        {"connections", "number of concurrent requests (default 16)", .value = &connections},
+        gs_option_move_homes(),
+        {0},
     };
-    uint32_t words = 0;
-    const int parsed = gs_options_parse(
-        "rollback", "--since TIME [--until TIME] [--event-type NAME] [--subject SUBJECT] --reason TEXT …", argc, argv,
-        options, NULL, 0, &words);
-    if (parsed != 0) {
-        return parsed > 0 ? 0 : 2;
-    }
-    if (gs_option_is_given(options, "move-homes")) {
-        gs_sender_move_homes();
-    }
+    gs_options_parse("rollback", "--since TIME [--until TIME] [--event-type NAME] [--subject SUBJECT] --reason TEXT …",
+                     argc, argv, options, NULL, 0);
     if (since == NULL || command.options.reason == NULL) {
         return gs_cli_usage("rollback", "--since and --reason are required");
     }
-    command.is_dry_run = gs_option_is_given(options, "dry-run");
-    command.is_confirmed = gs_option_is_given(options, "yes");
-    command.wants_json = gs_option_is_given(options, "json");
-    command.accepts_erasures = gs_option_is_given(options, "despite-erasures");
-    command.options.skips_search = gs_option_is_given(options, "no-consequences");
-    command.options.follows = gs_option_is_given(options, "follow");
     command.options.kept_types = kept_types;
-    command.options.kept_type_count = options[9].count;
-    command.options.keeps_timers = gs_option_is_given(options, "keep-timers");
     if (read_time("since", since, &command.filter.since_ms) != 0 ||
         read_time("until", until, &command.filter.until_ms) != 0 ||
         !gs_option_number("rollback", "connections", connections, 1, CONNECTIONS_MAX, &command.connections) ||
         check_arguments(&command) != 0) {
         return 2;
     }
-    struct gs_buffer token = {0};
-    if (gs_region_token("rollback", command.token_file, &token) != 0) {
+    if (!gs_connection_read_token(&command.shards)) {
         return 1;
     }
-    command.shards.token = (const char *)token.bytes;
     const int status = command.wants_json ? roll_back_with_json(&command) : roll_back(&command);
     gs_buffer_close(&command.json);
     gs_found_close(&command.found);
-    gs_buffer_close(&token);
     return status;
 }
