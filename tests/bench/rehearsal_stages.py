@@ -112,6 +112,8 @@ def join(rehearsal: Rehearsal) -> None:
         row.reached("caught up")
         rehearsal.game.wait_indexed(guest)
         row.reached("index")
+    if '"snapshot_unconfirmed"' in guest.log():  # In a small world, the region copies the log instead.
+        raise AssertionError(f"no second region has confirmed the snapshot of {region}")
     rehearsal.game.audit(rehearsal.game.ledger, guest)
     world.cluster.nodes.pop(region).kill()
     retire_guest(world)

@@ -96,6 +96,9 @@ static struct gs_keep *make_keep(const struct sim_node *node, const struct gs_st
                                         .updated = kept->updated};
         read_staged(node, entry->key, state);
         gs_staged_mark(staged, state);
+        if (state->marks.indexed.length > 0) {
+            state->marks.indexed = copy_name(keep, state->marks.indexed);
+        }
     }
     gs_buffer_append(&keep->core, besides->checkpoint.bytes, besides->checkpoint.length);
     for (int i = 0; i < GS_KEEP_JOURNALS; i++) {

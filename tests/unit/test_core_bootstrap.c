@@ -331,7 +331,29 @@ static void test_second_is_given_time(void **state) {
     struct gs_snapshot part = {.op = GS_SNAPSHOT_CORE, .body = gs_slice_make("nothing that a start knows", 26)};
     say(world, LIAR, &part);
     core_tick(&world->fixture, GS_COMPARE_ANSWER_MS);
-    assert_int_not_equal(bootstrap->second_session, second);
+    struct gs_compare again = {0};
+    assert_true(core_compared(&world->fixture, GS_COMPARE_ASK, &again));
+    assert_int_equal(again.session, second); /* so that a late response still counts */
+    gs_compare_close(&again);
+}
+
+/* A sender that has just started has few states in memory, and estimates their size far too low. */
+static void test_the_first_chunk_is_small(void **state) {
+    struct world *world = *state;
+    struct gs_snapshot root = world->root;
+    root.leaves = 1000;
+    assert_int_equal(gs_snapshot_sign(&root, &world->fixture.config.cluster, &world->fixture.authors[LIAR].keys, NULL),
+                     0);
+    say(world, LIAR, &root);
+    assert_int_equal(asked(world, LIAR), GS_SNAPSHOT_OPEN);
+}
+
+static void test_a_sender_with_a_long_log_gets_more_time(void **state) {
+    struct world *world = *state;
+    core_tick(&world->fixture, GS_BOOTSTRAP_ANSWER_MS);
+    assert_int_equal(world->fixture.core->bootstrap->failures, 0);
+    core_tick(&world->fixture, 1000);
+    assert_int_equal(world->fixture.core->bootstrap->failures, 1);
 }
 
 /* The other member has a different state for the same events: the snapshot is not taken, whole as it is. */
@@ -445,6 +467,8 @@ int main(void) {
         TEST(test_failures_do_not_end_it_if_no_peer_has_the_log),
         TEST(test_a_failed_installation_leads_to_a_reload),
         TEST(test_second_is_given_time),
+        TEST(test_the_first_chunk_is_small),
+        TEST(test_a_sender_with_a_long_log_gets_more_time),
         TEST(test_aggregate_in_parts),
         TEST(test_aggregate_in_forged_parts),
         TEST(test_aggregate_in_other_parts),

@@ -8,6 +8,8 @@
 #include "node/model/command.h"
 #include "tests/unit/core_fixture.h"
 
+#include <stdio.h>
+
 enum { LIAR = 0, ROUNDS_MAX = 1100, WRONG = 0x5a };
 
 static int open_with_two_aggregates(void **state) {
@@ -391,6 +393,42 @@ static void test_empty_answers_are_no_reason_to_ask(void **state) {
     assert_in_range(questions, 3, 6);
 }
 
+/* The peer has no events, so it asks for the confirmation of a snapshot. */
+static void test_a_snapshot_is_confirmed_after_many_changes(void **state) {
+    enum { AT_ONCE = 1024, CHANGED = GS_COMPARE_BEYOND_MAX + AT_ONCE };
+    char ids[AT_ONCE][16];
+    struct core_fixture *fixture = *state;
+    struct gs_compare ask = {.op = GS_COMPARE_ASK, .session = 1};
+    struct gs_compare end = {0};
+    assert_int_equal(gs_vector_copy(&ask.vector, gs_core_stored(fixture->core)), 0);
+    for (uint32_t first = 0; first < CHANGED; first += AT_ONCE) {
+        int answered = 0;
+        struct gs_command *command = core_write_new(AT_ONCE, &answered);
+        for (uint32_t i = 0; i < AT_ONCE; i++) {
+            snprintf(ids[i], sizeof ids[i], "p%u", first + i);
+            core_write_set(command, i, ids[i], "[{'op':'increment','path':'/n','by':1}]");
+        }
+        core_ask(fixture, command);
+        core_settle(fixture);
+        gs_command_free(command);
+    }
+    assert_int_equal(gs_digest_flush(fixture->core), 0);
+    core_compare(fixture, &ask);
+    assert_int_equal(fixture->update.rebuild_count, CHANGED);
+    core_compare(fixture, &ask); /* a repeated request starts nothing */
+    assert_int_equal(fixture->update.rebuild_count, 0);
+
+    ask.session = 2; /* for a cut that this region has not reached */
+    assert_int_equal(gs_vector_set(&ask.vector, &(struct gs_head){.origin = fixture->authors[1].origin, .seq = 1}), 0);
+    core_compare(fixture, &ask);
+    assert_true(core_compared(fixture, GS_COMPARE_END, &end));
+    assert_in_range(fixture->update.rebuild_count, 0, 100);
+    assert_int_not_equal(fixture->core->keep->pinned_position, 0);
+    core_compare(fixture, &(struct gs_compare){.op = GS_COMPARE_END, .session = 1});
+    assert_int_equal(fixture->core->keep->pinned_position, 0);
+    gs_compare_close(&ask);
+}
+
 /* A peer that asks without end holds a few sessions, and no more; questions out of place get no answer. */
 static void test_asker_is_bounded(void **state) {
     struct core_fixture *fixture = *state;
@@ -452,6 +490,8 @@ int main(void) {
                                         core_teardown),
         cmocka_unit_test_setup_teardown(test_silence, open_with_two_aggregates, core_teardown),
         cmocka_unit_test_setup_teardown(test_empty_answers_are_no_reason_to_ask, open_with_two_aggregates,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_snapshot_is_confirmed_after_many_changes, open_with_two_aggregates,
                                         core_teardown),
         cmocka_unit_test_setup_teardown(test_asker_is_bounded, open_with_two_aggregates, core_teardown),
     };

@@ -236,10 +236,36 @@ static void test_cut_of_long_ago(void **state) {
     core_write(fixture, "a", "[{'op':'increment','path':'/n','by':1}]");
     struct gs_head head = *gs_vector_find(gs_core_stored(fixture->core), &fixture->core->origins.self->origin);
     for (uint32_t i = 0; i < GS_DIGEST_BATCHES + 2; i++) {
+        fixture->core->mono_ms += 1000;
         assert_int_equal(gs_digest_advanced(fixture->core, &head, false), 0);
     }
+    assert_int_equal(fixture->core->digest->forgot.count, 1);
     assert_int_equal(gs_digest_visit_beyond(fixture->core, &none, note_cell, &found), 0);
     assert_string_equal(found.ids, "a");
+}
+
+/* With so many evicted states, a search of all aggregates is no alternative. */
+static void test_cut_before_a_minute_of_small_commits(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_core *core = fixture->core;
+    struct gs_vector cut = {0};
+    struct found found = {0};
+    core_write(fixture, "a", "[{'op':'increment','path':'/n','by':1}]");
+    core->digest->forgot_change = core->digest->changes;
+    core_tick(fixture, 1000);
+    core_write(fixture, "b", "[{'op':'increment','path':'/n','by':1}]");
+    assert_int_equal(gs_vector_copy(&cut, gs_core_stored(core)), 0);
+    core_write(fixture, "c", "[{'op':'increment','path':'/n','by':1}]");
+    for (uint64_t seq = 1; seq <= 60000; seq++) {
+        const struct gs_head head = {.origin = fixture->authors[seq % 3].origin, .seq = seq};
+        core->mono_ms++;
+        assert_int_equal(gs_digest_advanced(core, &head, false), 0);
+    }
+    core->stats.cold = GS_DIGEST_GONE + 1;
+    assert_int_equal(gs_digest_visit_beyond(core, &cut, note_cell, &found), 0);
+    core->stats.cold = 0;
+    assert_string_equal(found.ids, "c");
+    gs_vector_close(&cut);
 }
 
 static void test_statement_is_signed(void **state) {
@@ -390,6 +416,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_failed_commit_answers_the_digest, core_setup_one_linked, core_teardown),
         cmocka_unit_test_setup_teardown(test_cut_finds_what_lies_beyond, core_setup_one_linked, core_teardown),
         cmocka_unit_test_setup_teardown(test_cut_finds_what_waited_for_its_batch, core_setup_one_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_cut_before_a_minute_of_small_commits, core_setup_one_linked,
+                                        core_teardown),
         cmocka_unit_test_setup_teardown(test_cut_of_long_ago, core_setup_one_linked, core_teardown),
         cmocka_unit_test_setup_teardown(test_statement_is_signed, core_setup_one_linked, core_teardown),
         cmocka_unit_test_setup_teardown(test_scrubbing_is_for_what_is_old, core_setup_one_linked, core_teardown),

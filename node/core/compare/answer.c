@@ -63,10 +63,10 @@ int gs_answer_ask(struct gs_core *core, gs_peer peer, struct gs_compare *ask, st
 }
 
 /* A peer without events asks only in order to confirm a snapshot, and treats a different root as its sender's fault. */
-static bool is_bootstrapping(const struct gs_core *core, const struct gs_comparison *c) {
+bool gs_answer_confirms_snapshot(const struct gs_core *core, const struct gs_comparison *c) {
     for (uint32_t i = 0; i < core->peers.count; i++) {
         if (core->peers.list[i].id == c->peer) {
-            return core->peers.list[i].told.count == 0 && c->theirs.count > 0;
+            return c->verify == NULL && core->peers.list[i].told.count == 0 && c->theirs.count > 0;
         }
     }
     return false;
@@ -74,7 +74,7 @@ static bool is_bootstrapping(const struct gs_core *core, const struct gs_compari
 
 int gs_answer_root(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
     struct gs_attestation attestation;
-    if (is_bootstrapping(core, c) && !gs_erasures_are_within(core, &c->cut)) {
+    if (gs_answer_confirms_snapshot(core, c) && !gs_erasures_are_within(core, &c->cut)) {
         return gs_comparison_fail(core, c, GS_COMPARE_BUSY, "an aggregate was erased after the snapshot", update);
     }
     int error = gs_digest_attest(core, &c->tree, &c->cut, &attestation);

@@ -17,6 +17,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The limits of rebuilds for a peer that loads a snapshot. It cannot choose a newer cut, so its limit is higher. It has
+ * no use for a root before its cut, and computing one would only delay its next request. */
+enum { AT_SNAPSHOT_MAX = GS_REBUILDS_MAX - GS_COMPARE_BEYOND_MAX, BEFORE_SNAPSHOT_MAX = 64 };
+
 static void close_session(struct gs_comparison *c) {
     gs_digest_tree_close(&c->tree);
     gs_vector_close(&c->vector);
@@ -46,15 +50,25 @@ struct gs_comparison *gs_comparison_find(struct gs_core *core, uint64_t id) {
     return NULL;
 }
 
+/* True if some session rebuilds states at the cut of a snapshot. */
+static bool needs_pin(const struct gs_core *core) {
+    for (int i = 0; i < GS_COMPARES_MAX; i++) {
+        const struct gs_comparison *c = core->compares->sessions[i];
+        if (c != NULL &&
+            (c->giving != NULL || (c->stage == GS_COMPARING_CUT && gs_answer_confirms_snapshot(core, c)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void gs_comparison_end(struct gs_core *core, struct gs_comparison *comparison) {
-    bool is_giving = false;
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
         if (core->compares->sessions[i] == comparison) {
             core->compares->sessions[i] = NULL;
         }
-        is_giving = is_giving || (core->compares->sessions[i] != NULL && core->compares->sessions[i]->giving != NULL);
     }
-    if (!is_giving) {
+    if (!needs_pin(core)) {
         gs_keep_pin(core, 0);
     }
     close_session(comparison);
@@ -133,11 +147,12 @@ struct beyond {
     struct gs_core *core;
     struct gs_comparison *comparison;
     struct gs_update *update;
+    uint32_t rebuilds_max;
 };
 
 static int rebuild_beyond(void *context, struct gs_cell *cell) {
     struct beyond *beyond = context;
-    if (beyond->comparison->rebuilding >= GS_COMPARE_BEYOND_MAX) {
+    if (beyond->comparison->rebuilding >= beyond->rebuilds_max) {
         return GS_EOVERLOADED;
     }
     return gs_compares_rebuild(beyond->core, beyond->comparison, GS_REBUILD_CUT, 0, cell->entry.key, beyond->update);
@@ -149,7 +164,15 @@ static int at_cut(struct gs_core *core, struct gs_comparison *c, struct gs_updat
 }
 
 int gs_comparison_cut(struct gs_core *core, struct gs_comparison *comparison, struct gs_update *update) {
-    struct beyond beyond = {.core = core, .comparison = comparison, .update = update};
+    struct beyond beyond = {
+        .core = core, .comparison = comparison, .update = update, .rebuilds_max = GS_COMPARE_BEYOND_MAX};
+    if (gs_answer_confirms_snapshot(core, comparison)) {
+        const bool has_cut = gs_vector_covers(&comparison->vector, &comparison->theirs);
+        beyond.rebuilds_max = has_cut ? AT_SNAPSHOT_MAX : BEFORE_SNAPSHOT_MAX;
+        if (has_cut && !needs_pin(core)) {
+            gs_keep_pin(core, core->log.position);
+        }
+    }
     int error = gs_forks_part(core, &comparison->theirs)
                     ? GS_ECHAIN
                     : gs_comparison_minimum(&comparison->vector, &comparison->theirs, &comparison->cut);

@@ -21,6 +21,8 @@ int gs_answer_question(struct gs_core *core, struct gs_comparison *c, const stru
 int gs_answer_rebuilt(struct gs_core *core, struct gs_comparison *c, const struct gs_rebuild_slot *slot,
                       const struct gs_core_event *event, struct gs_update *update);
 void gs_answer_close(struct gs_comparison *c);
+/* True if the session's peer is loading a snapshot, and asks this region for its root at the snapshot's cut. */
+bool gs_answer_confirms_snapshot(const struct gs_core *core, const struct gs_comparison *c);
 
 /* compare.c: asks the shell for what a slot is for; it has a new number then. */
 int gs_compares_ask_slot(struct gs_core *core, struct gs_comparison *comparison, struct gs_rebuild_slot *slot,

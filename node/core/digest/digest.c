@@ -21,6 +21,7 @@ enum {
     BACKLOG_KIB_MAX = 384 * STEP_KIB, /* bounds the time for which a flush waits */
     HURRY_ROUNDS = 3,                 /* a flush waits for this multiple of the backlog that it finds */
     ABANDONED_MS = 1000,              /* after which a flush that has not come is no longer expected */
+    SHARED_ENTRY_MS = 500,            /* lets the ring of batches reach minutes back, at any rate of commits */
     BUSY_MS = 1                       /* between ticks that have work left */
 };
 
@@ -127,8 +128,18 @@ void gs_digest_expedite(struct gs_core *core, struct gs_cell *cell) {
     }
 }
 
-int gs_digest_advanced(struct gs_core *core, const struct gs_head *head, bool own) {
+static int record_batch(struct gs_core *core, const struct gs_head *head, bool own) {
     struct gs_digest *digest = core->digest;
+    for (uint64_t age = 1; !core->mode.recovering && age <= digest->batch_count && age <= GS_DIGEST_BATCHES; age++) {
+        const uint64_t recent = (digest->batch_count - age) % GS_DIGEST_BATCHES;
+        if (core->mono_ms - digest->batches[recent].mono_ms >= SHARED_ENTRY_MS) {
+            break;
+        }
+        if (gs_origin_equal(&digest->batches[recent].origin, &head->origin)) {
+            digest->batches[recent].last_seq = head->seq;
+            return 0;
+        }
+    }
     uint64_t at = digest->batch_count % GS_DIGEST_BATCHES;
     if (digest->batch_count >= GS_DIGEST_BATCHES) {
         struct gs_head old = {.origin = digest->batches[at].origin, .seq = digest->batches[at].last_seq};
@@ -141,10 +152,17 @@ int gs_digest_advanced(struct gs_core *core, const struct gs_head *head, bool ow
     digest->batches[at].last_seq = head->seq;
     /* Our own events were applied one by one since our last batch, with others in between. */
     digest->batches[at].changes = own ? digest->changes_own : digest->changes_batch;
+    digest->batches[at].mono_ms = core->mono_ms;
     digest->batch_count++;
+    return 0;
+}
+
+int gs_digest_advanced(struct gs_core *core, const struct gs_head *head, bool own) {
+    struct gs_digest *digest = core->digest;
+    const int error = record_batch(core, head, own);
     digest->changes_batch = digest->changes;
     digest->changes_own = own ? digest->changes : digest->changes_own;
-    return 0;
+    return error;
 }
 
 int gs_digest_leaf_of(const struct gs_digest_tree *tree, struct gs_slice name, const struct gs_aggregate *aggregate,

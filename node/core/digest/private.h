@@ -28,11 +28,12 @@ struct gs_digest {
     uint64_t changes_batch;  /* the value of `changes` after the last batch of any origin was applied */
     uint64_t changes_own;    /* the value of `changes` after this node's own last batch */
     struct gs_vector forgot; /* the version vector of the batches dropped from the ring buffer `batches` */
-    uint64_t batch_count;    /* counts all batches; the ring `batches` holds the last GS_DIGEST_BATCHES */
+    uint64_t batch_count;    /* the number of entries ever added to the ring `batches` */
     struct {
         gs_origin origin;
         uint64_t last_seq;
-        uint64_t changes; /* the change count before this batch */
+        uint64_t changes; /* the change count before the entry's first batch */
+        uint64_t mono_ms; /* the time of that batch; the origin's next batches share the entry for a short while */
     } batches[GS_DIGEST_BATCHES];
     struct gs_digest_leaf *restored; /* the aggregates' hashes from the checkpoint, until the tree is built; owned */
     uint32_t restored_count, restored_capacity;

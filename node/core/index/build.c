@@ -146,6 +146,23 @@ static bool wants_index(const struct gs_rules *rules) {
     return wants;
 }
 
+int gs_stored_fields_new(const struct gs_aggregate *schema, struct gs_index_version **ret_fields) {
+    struct gs_arena arena = {0};
+    struct gs_rules rules = {0};
+    bool is_readable = false;
+    const int error = gs_rules_load(schema, &arena, &rules, &is_readable);
+    const bool has_fields = error == 0 && is_readable && wants_index(&rules);
+    *ret_fields = has_fields ? make_version(&rules) : NULL;
+    gs_arena_close(&arena);
+    return has_fields && *ret_fields == NULL ? GS_ENOMEM : error;
+}
+
+void gs_stored_fields_free(struct gs_index_version *fields) {
+    if (fields != NULL) {
+        (void)free_some(fields, UINT32_MAX);
+    }
+}
+
 static int settle(struct gs_core *core, struct gs_slice type, const struct gs_rules *rules) {
     struct gs_type_index *all = gs_type_index_find(core, type);
     if (!wants_index(rules) || (all != NULL && is_as(all->next != NULL ? all->next : all->ready, rules))) {

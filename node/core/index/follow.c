@@ -89,9 +89,8 @@ static void read_field(const struct gs_index_version *version, uint32_t field, c
     (void)gs_aggregate_field_recent(aggregate, &path, GS_INDEX_ELEMENTS_MAX, out);
 }
 
-/* Collects the value or the elements that the document has in each indexed field. */
-static int collect(struct gs_indexes *indexes, const struct gs_index_version *version,
-                   const struct gs_aggregate *aggregate) {
+int gs_index_version_collect(struct gs_indexes *indexes, const struct gs_index_version *version,
+                             const struct gs_aggregate *aggregate) {
     int error = 0;
     indexes->value_count = 0;
     indexes->keys.length = 0;
@@ -116,7 +115,7 @@ static int collect(struct gs_indexes *indexes, const struct gs_index_version *ve
 
 int gs_index_version_put(struct gs_indexes *indexes, struct gs_index_version *version, struct gs_slice id,
                          const struct gs_aggregate *aggregate, bool *ret_changed) {
-    int error = collect(indexes, version, aggregate);
+    int error = gs_index_version_collect(indexes, version, aggregate);
     return error != 0 ? error : gs_index_put(&version->index, id, indexes->values, indexes->value_count, ret_changed);
 }
 

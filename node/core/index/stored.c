@@ -7,6 +7,7 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 enum { USED_AT_ONCE = 1024, VALUES_MAX = GS_KEEP_INDEXED_MAX / 3, IS_OUTDATED = 1 };
@@ -48,6 +49,31 @@ int gs_stored_values_encode(struct gs_core *core, const struct gs_cell *cell, st
     }
     *ret_values = gs_slice_make(gs_arena_copy(arena, out->bytes, out->length), out->length);
     return ret_values->bytes != NULL ? 0 : GS_ENOMEM;
+}
+
+int gs_stored_values_extract(const struct gs_core *core, const struct gs_index_version *fields,
+                             const struct gs_aggregate *aggregate, uint8_t **ret_bytes, size_t *ret_length) {
+    struct gs_indexes *indexes = core->indexes;
+    struct gs_buffer *out = &indexes->value;
+    if (gs_index_version_collect(indexes, fields, aggregate) != 0) {
+        return GS_ENOMEM;
+    }
+    out->length = 0;
+    gs_write_bin(out, fields->fields_hash, sizeof fields->fields_hash);
+    for (uint32_t i = 0; i < indexes->value_count && out->length <= GS_KEEP_INDEXED_MAX; i++) {
+        gs_write_uint(out, indexes->values[i].place);
+        gs_write_bin(out, indexes->values[i].key.bytes, indexes->values[i].key.length);
+    }
+    if (out->failed != 0 || out->length > GS_KEEP_INDEXED_MAX) {
+        return out->failed;
+    }
+    uint8_t *bytes = malloc(out->length);
+    if (bytes == NULL) {
+        return GS_ENOMEM;
+    }
+    *ret_bytes = memcpy(bytes, out->bytes, out->length);
+    *ret_length = out->length;
+    return 0;
 }
 
 int gs_stored_values_restore(struct gs_core *core, struct gs_cell *cell, struct gs_slice values) {

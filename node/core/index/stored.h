@@ -9,8 +9,10 @@
 
 #include "node/model/keep.h"
 
+struct gs_aggregate;
 struct gs_cell;
 struct gs_core;
+struct gs_index_version;
 
 /* Encodes the aggregate's values from its type's newest index in `arena`. The result is empty if that index lacks the
  * aggregate, or the values are too large. Returns 0 or GS_ENOMEM. */
@@ -22,5 +24,14 @@ int gs_stored_values_restore(struct gs_core *core, struct gs_cell *cell, struct 
  * GS_ENOMEM. */
 int gs_stored_values_use(struct gs_core *core, bool *ret_more);
 void gs_stored_values_close(struct gs_core *core);
+
+/* For the states of a snapshot, whose schemas are not in force yet: reads the indexed fields from the aggregate of a
+ * schema. The result is NULL if there are none. Returns 0 or GS_ENOMEM. */
+int gs_stored_fields_new(const struct gs_aggregate *schema, struct gs_index_version **ret_fields);
+void gs_stored_fields_free(struct gs_index_version *fields);
+/* Encodes the aggregate's values of those fields in bytes that the caller frees. It leaves the results unchanged if the
+ * values are too large. Returns 0 or GS_ENOMEM. */
+int gs_stored_values_extract(const struct gs_core *core, const struct gs_index_version *fields,
+                             const struct gs_aggregate *aggregate, uint8_t **ret_bytes, size_t *ret_length);
 
 #endif

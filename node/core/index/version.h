@@ -33,6 +33,9 @@ struct gs_type_index {
 };
 
 struct gs_type_index *gs_type_index_find(const struct gs_core *core, struct gs_slice type);
+/* Collects the value or the elements of each indexed field in `indexes->values`, sorted. Returns 0 or GS_ENOMEM. */
+int gs_index_version_collect(struct gs_indexes *indexes, const struct gs_index_version *version,
+                             const struct gs_aggregate *aggregate);
 /* Adds the aggregate to this version of an index, or updates its values there. Returns 0 or GS_ENOMEM. */
 int gs_index_version_put(struct gs_indexes *indexes, struct gs_index_version *version, struct gs_slice id,
                          const struct gs_aggregate *aggregate, bool *ret_changed);

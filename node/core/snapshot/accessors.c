@@ -3,6 +3,7 @@
 #include "node/base/assertion.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
+#include "node/core/snapshot/confirmation.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/snapshot/private.h"
 
@@ -17,6 +18,10 @@ struct gs_bootstrap_report gs_bootstrap_report(const struct gs_core *core) {
                                         .last_error = bootstrap->trouble,
                                         .received_bytes = bootstrap->bytes,
                                         .total_bytes = bootstrap->root.bytes};
+}
+
+const char *gs_bootstrap_confirmed_by(const struct gs_core *core) {
+    return core->bootstrap->confirmed ? core->bootstrap->second_region : NULL;
 }
 
 bool gs_left_behind_is_stale(const struct gs_core *core) {

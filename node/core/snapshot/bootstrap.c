@@ -25,7 +25,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TICK_MS = 50 /* the tick interval while a snapshot is being loaded */ };
+enum {
+    TICK_MS = 50, /* the tick interval while a snapshot is being loaded */
+    SAFE_CHUNK_BYTES = GS_SNAPSHOT_CHUNK_BYTES / 4 * 3,
+    FIRST_CHUNK_LEAVES = 256, /* until the size of the states is known */
+    EVENTS_PER_MS = 50        /* the time for a response grows with the sender's log */
+};
 
 void gs_bootstrap_close(struct gs_core *core) {
     gs_snapshot_close(&core->bootstrap->root);
@@ -62,6 +67,7 @@ static void let_go(struct gs_bootstrap *bootstrap) {
     bootstrap->in_parts = false;
     gs_buffer_close(&bootstrap->leaf);
     bootstrap->node_count = 0;
+    bootstrap->schemas_requested = 0;
     bootstrap->asked = false;
     bootstrap->ahead_count = 0;
     bootstrap->link = bootstrap->second_link = 0;
@@ -127,6 +133,8 @@ static int ask(struct gs_core *core, struct gs_snapshot *question, struct gs_upd
 static int begin_with(struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_bootstrap *bootstrap = core->bootstrap;
     struct gs_snapshot question = {.op = GS_SNAPSHOT_ASK};
+    const uint64_t extra_ms = gs_vector_lacking(&core->log.stored, &peer->told) / EVENTS_PER_MS;
+    bootstrap->extra_patience_ms = extra_ms < GS_COMPARE_IDLE_MS ? extra_ms : GS_COMPARE_IDLE_MS;
     bootstrap->link = peer->id;
     bootstrap->key = peer->key;
     memcpy(bootstrap->region, peer->region, sizeof bootstrap->region);
@@ -325,10 +333,15 @@ int gs_bootstrap_answer(struct gs_core *core, struct gs_peer_state *peer, struct
     return error != 0 ? error : gs_bootstrap_tick(core, update);
 }
 
-/* How many leaves make a chunk of about the size that is aimed at. */
+/* How many leaves make a chunk of about the size that is aimed at. The sender's estimate omits its evicted states, and
+ * it reads a chunk that is too large in vain, so the size of the states received so far sets a limit. */
 static uint64_t leaves_of_chunk(const struct gs_bootstrap *bootstrap) {
     uint64_t each = bootstrap->root.leaves > 0 ? bootstrap->root.bytes / bootstrap->root.leaves + 64 : 64;
     uint64_t leaves = GS_BOOTSTRAP_CHUNK_BYTES / each + 1;
+    const uint64_t fitting = bootstrap->staged_bytes > 0
+                                 ? SAFE_CHUNK_BYTES * bootstrap->staged_leaves / bootstrap->staged_bytes + 1
+                                 : FIRST_CHUNK_LEAVES;
+    leaves = leaves < fitting ? leaves : fitting;
     return leaves < GS_SNAPSHOT_CHUNK_LEAVES ? leaves : GS_SNAPSHOT_CHUNK_LEAVES;
 }
 
@@ -346,6 +359,7 @@ static int ask_ahead(struct gs_core *core, struct gs_update *update) {
     }
     while (error == 0 && bootstrap->asked && bootstrap->question == GS_SNAPSHOT_WANT && bootstrap->node_count > 0 &&
            bootstrap->ahead_count < max) {
+        gs_bootstrap_prefer_schemas(bootstrap);
         const struct gs_bootstrap_node *node = &bootstrap->nodes[bootstrap->node_count - 1];
         if (!is_chunk(bootstrap, node)) {
             return 0;
@@ -374,6 +388,7 @@ static int ask_next(struct gs_core *core, struct gs_update *update) {
     struct gs_bootstrap *bootstrap = core->bootstrap;
     struct gs_compare_prefix prefixes[GS_SNAPSHOT_OPEN_MAX];
     struct gs_snapshot question = {.op = GS_SNAPSHOT_WANT, .prefixes = prefixes};
+    gs_bootstrap_prefer_schemas(bootstrap);
     while (bootstrap->node_count > 0 && question.count < GS_SNAPSHOT_OPEN_MAX) {
         const struct gs_bootstrap_node *node = &bootstrap->nodes[bootstrap->node_count - 1];
         bool chunk = is_chunk(bootstrap, node);
@@ -406,18 +421,24 @@ static int ask_second(struct gs_core *core, struct gs_update *update) {
     if (bootstrap->confirmed || core->mono_ms - bootstrap->second_mono_ms < patience) {
         return 0;
     }
-    /* The peers take turns, because one of them may never reach the cut, as a retired region does not. */
+    /* The peers take turns, because one of them may never reach the cut, as a retired region does not. One that
+     * has not responded may still be rebuilding states, and keeps its turn until the transfer is complete. */
+    const bool is_repeated = bootstrap->second_asked && bootstrap->phase != GS_BOOTSTRAP_CONFIRMING;
     for (uint32_t i = 0; i < core->peers.count; i++) {
-        const struct gs_peer_state *peer = &core->peers.list[(bootstrap->second_tries + i) % core->peers.count];
+        const uint32_t index = (bootstrap->second_peer + (is_repeated ? 0 : 1) + i) % core->peers.count;
+        const struct gs_peer_state *peer = &core->peers.list[index];
         if (peer->id == bootstrap->link || !peer->heard || is_avoided(bootstrap, &peer->key) ||
             memcmp(&peer->key, &bootstrap->key, sizeof peer->key) == 0) {
             continue;
         }
         struct gs_compare question = {
             .op = GS_COMPARE_ASK, .vector = bootstrap->root.vector, .fingerprints = bootstrap->root.fingerprints};
-        gs_rng_bytes(&core->rng, &bootstrap->second_session, sizeof bootstrap->second_session);
+        if (!bootstrap->second_asked || bootstrap->second_link != peer->id) {
+            gs_rng_bytes(&core->rng, &bootstrap->second_session, sizeof bootstrap->second_session);
+        }
         const struct gs_comparison session = {.peer = peer->id, .session = bootstrap->second_session};
         bootstrap->second_link = peer->id;
+        bootstrap->second_peer = index;
         bootstrap->second_asked = true;
         bootstrap->second_mono_ms = core->mono_ms;
         bootstrap->second_tries += bootstrap->phase == GS_BOOTSTRAP_CONFIRMING ? weight : 0;
@@ -545,7 +566,7 @@ int gs_bootstrap_tick(struct gs_core *core, struct gs_update *update) {
     }
     /* A new attempt repeats every chunk in which an aggregate has changed, so a busy sender gets more time for one. */
     const uint64_t patience_ms = bootstrap->done_leaves > 0 ? GS_COMPARE_IDLE_MS : GS_BOOTSTRAP_ANSWER_MS;
-    if (bootstrap->asked && core->mono_ms - bootstrap->asked_mono_ms >= patience_ms) {
+    if (bootstrap->asked && core->mono_ms - bootstrap->asked_mono_ms >= patience_ms + bootstrap->extra_patience_ms) {
         return fail(core, "the peer does not respond", 0);
     }
     if (bootstrap->phase == GS_BOOTSTRAP_ASKING) {

@@ -123,6 +123,31 @@ static bool lies_below(const gs_digest_path *path, const struct gs_digest_prefix
     return true;
 }
 
+void gs_bootstrap_prefer_schemas(struct gs_bootstrap *bootstrap) {
+    for (; bootstrap->schemas_requested < bootstrap->schema_count; bootstrap->schemas_requested++) {
+        for (uint32_t i = 0; i < bootstrap->node_count; i++) {
+            const struct gs_bootstrap_node node = bootstrap->nodes[i];
+            if (lies_below(&bootstrap->schemas[bootstrap->schemas_requested], &node.prefix)) {
+                bootstrap->nodes[i] = bootstrap->nodes[bootstrap->node_count - 1];
+                bootstrap->nodes[bootstrap->node_count - 1] = node;
+                return;
+            }
+        }
+    }
+}
+
+static void want_schema(struct gs_bootstrap *bootstrap, struct gs_slice type) {
+    uint8_t key[GS_CELL_KEY_MAX];
+    const gs_digest_path path = gs_digest_path_of(bootstrap->staged.tree.key, gs_staged_schema_name(type, key));
+    uint32_t at = 0;
+    while (at < bootstrap->schema_count && memcmp(&bootstrap->schemas[at], &path, sizeof path) != 0) {
+        at++;
+    }
+    if (at == bootstrap->schema_count && at < GS_BOOTSTRAP_TYPES_MAX) {
+        bootstrap->schemas[bootstrap->schema_count++] = path;
+    }
+}
+
 /* One leaf: its state decoded, hashed, and put into `staged`. */
 static int take_leaf(const struct gs_core *core, struct gs_reader *reader, const struct gs_digest_prefix *prefix,
                      struct gs_staged *staged) {
@@ -146,6 +171,7 @@ static int take_leaf(const struct gs_core *core, struct gs_reader *reader, const
                                        .version = version,
                                        .updated = updated,
                                        .state = {.bytes = (uint8_t *)(uintptr_t)state.bytes, .length = state.length}};
+    want_schema(core->bootstrap, type);
     return gs_staged_add(core, staged, &path, &leaf);
 }
 
@@ -200,6 +226,7 @@ int gs_bootstrap_take_chunk(struct gs_core *core, const struct gs_snapshot *chun
     if (error == 0) {
         error = gs_staged_merge(&bootstrap->staged, &fresh);
         bootstrap->done_leaves += node->count;
+        bootstrap->staged_leaves += count;
     }
     gs_staged_close(&fresh);
     return error;
@@ -208,7 +235,9 @@ int gs_bootstrap_take_chunk(struct gs_core *core, const struct gs_snapshot *chun
 int gs_bootstrap_staged(struct gs_core *core, struct gs_slice chunk) {
     uint32_t count = 0;
     core->bootstrap->staged_bytes += chunk.length;
-    return read_leaves(core, chunk, NULL, &core->bootstrap->staged, &count);
+    const int error = read_leaves(core, chunk, NULL, &core->bootstrap->staged, &count);
+    core->bootstrap->staged_leaves += count;
+    return error;
 }
 
 static int verify_tails(const struct gs_core *scratch) {

@@ -5,6 +5,8 @@
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/left_behind.h"
 
+enum { GS_BOOTSTRAP_TYPES_MAX = 256 /* the number of types whose schemas are fetched early */ };
+
 /* The state of a snapshot download, by which an empty region gets its data (bootstrap.h). */
 struct gs_bootstrap {
     bool active;
@@ -18,15 +20,19 @@ struct gs_bootstrap {
     struct gs_snapshot root; /* the message with the root of the snapshot's hash tree; its vector is owned */
     gs_hash root_hash;
     struct gs_staged staged;
-    uint64_t staged_bytes;
-    struct gs_bootstrap_node *nodes; /* owned: a stack of the hash tree nodes that remain to be fetched */
+    uint64_t staged_bytes, staged_leaves; /* including those that were replaced */
+    struct gs_bootstrap_node *nodes;      /* owned: a stack of the hash tree nodes that remain to be fetched */
     uint32_t node_count, node_capacity;
+    /* The paths of the schemas of the types seen so far. The first `schemas_requested` need no further request. */
+    gs_digest_path schemas[GS_BOOTSTRAP_TYPES_MAX];
+    uint32_t schema_count, schemas_requested;
     /* The current request to the snapshot's sender. `asked` is true until the response arrives. */
     bool asked;
     enum gs_snapshot_op question;
     struct gs_bootstrap_node asked_nodes[GS_SNAPSHOT_OPEN_MAX];
     uint32_t asked_count;
     uint64_t asked_mono_ms, retry_mono_ms;
+    uint64_t extra_patience_ms; /* for each response, according to the size of the sender's log */
     /* The snapshot chunks that were requested before the current request got its response, oldest first. This
      * pipelining keeps a link with high latency busy. */
     struct gs_bootstrap_node ahead[GS_SNAPSHOT_AHEAD];
@@ -39,11 +45,12 @@ struct gs_bootstrap {
     gs_hash parts_hash;
     /* True once a member other than the sender has confirmed the snapshot's digest. */
     bool confirmed;
-    /* A second member was asked to confirm the digest, and has not responded. Asking again would restart its
-     * computation. */
+    /* A second member was asked to confirm the digest, and has not responded. A repeated request has the same session,
+     * so that the member continues its computation. */
     bool second_asked;
     uint64_t second_link, second_session, second_mono_ms;
     uint32_t second_tries;
+    uint32_t second_peer; /* the index of the peer that was asked last */
     char second_region[GS_REGION_NAME_MAX + 1];
     gs_public_key avoided[GS_BOOTSTRAP_AVOIDED]; /* the members that have sent wrong data */
     uint32_t avoided_count;
@@ -53,6 +60,10 @@ struct gs_bootstrap {
     uint64_t rate, began_mono_ms; /* `rate` is the limit in bytes per second, or 0 */
     char trouble[160];            /* the last error */
 };
+
+/* Moves the node that would contain the next wanted schema to the top of the stack, because a state's indexed values
+ * can be extracted only after its schema has arrived. No OPEN request may be outstanding. */
+void gs_bootstrap_prefer_schemas(struct gs_bootstrap *bootstrap);
 
 /* Tracks whether this region has fallen so far behind that it needs a snapshot (left_behind.h). */
 struct gs_left_behind {

@@ -3,11 +3,13 @@
 #include "node/core/cold/cold.h"
 #include "node/core/digest/digest.h"
 #include "node/core/home/loans.h"
+#include "node/core/index/stored.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/private.h"
 #include "node/core/snapshot/staged_state.h"
 #include "node/core/state/cells.h"
+#include "node/model/internal_types.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +24,8 @@ struct gs_staged gs_staged_like(const struct gs_staged *like) {
 static void free_state(struct gs_staged_state *state) {
     if (state != NULL) {
         gs_buffer_close(&state->kept.state);
+        gs_stored_fields_free(state->fields);
+        free(state->indexed);
         free(state);
     }
 }
@@ -58,9 +62,31 @@ static int set(struct gs_staged *staged, const gs_digest_path *path, struct gs_s
     return gs_digest_tree_set(&staged->tree, path, state->entry.key, hash);
 }
 
+struct gs_slice gs_staged_schema_name(struct gs_slice type, uint8_t *key) {
+    return gs_cell_key(gs_slice_make(GS_SCHEMA_TYPE, strlen(GS_SCHEMA_TYPE)), type, key);
+}
+
+/* The staged schema may be missing or outdated. The index build then loads the state. */
+static int extract_indexed(const struct gs_core *core, const struct gs_aggregate *aggregate,
+                           struct gs_staged_state *added) {
+    uint8_t key[GS_CELL_KEY_MAX];
+    if (gs_slice_is(added->kept.type, GS_SCHEMA_TYPE)) {
+        return gs_stored_fields_new(aggregate, &added->fields);
+    }
+    const struct gs_staged_state *schema = (const struct gs_staged_state *)gs_table_find(
+        &core->bootstrap->staged.states, gs_staged_schema_name(added->kept.type, key));
+    struct gs_slice *values = &added->kept.marks.indexed;
+    const int error = schema != NULL && schema->fields != NULL
+                          ? gs_stored_values_extract(core, schema->fields, aggregate, &added->indexed, &values->length)
+                          : 0;
+    values->bytes = added->indexed;
+    return error;
+}
+
 /* `ret_hash` is the leaf in the format of the sender's tree, which may be older than the format of the summary. */
-static int summarize(const struct gs_core *core, const struct gs_keep_state *state, struct gs_keep_marks *ret_marks,
+static int summarize(const struct gs_core *core, const struct gs_keep_state *state, struct gs_staged_state *added,
                      gs_hash *ret_hash) {
+    struct gs_keep_marks *marks = &added->kept.marks;
     const struct gs_digest_tree *tree = &core->bootstrap->staged.tree;
     struct gs_aggregate *aggregate = NULL;
     int error = gs_aggregate_decode(state->state.bytes, state->state.length, NULL, &aggregate);
@@ -69,12 +95,13 @@ static int summarize(const struct gs_core *core, const struct gs_keep_state *sta
         return error == 0 || error == GS_ENOMEM ? GS_ENOMEM : GS_EFORMAT;
     }
     cell->updated = state->updated;
-    error = gs_cold_mark_unattached(core, cell, ret_marks);
-    ret_marks->known = ret_marks->known && !gs_loan_is_recorded(cell); /* only the state shows a loan */
-    *ret_hash = ret_marks->leaf;
-    if (error == 0 && tree->is_whole && ret_marks->has_fingerprint) {
+    error = gs_cold_mark_unattached(core, cell, marks);
+    marks->known = marks->known && !gs_loan_is_recorded(cell); /* only the state shows a loan */
+    *ret_hash = marks->leaf;
+    if (error == 0 && tree->is_whole && marks->has_fingerprint) {
         error = gs_digest_leaf_of(tree, cell->entry.key, cell->aggregate, ret_hash);
     }
+    error = error == 0 && marks->exists ? extract_indexed(core, cell->aggregate, added) : error;
     gs_cell_free(cell);
     return error == 0 || error == GS_ENOMEM ? error : GS_EFORMAT;
 }
@@ -96,7 +123,7 @@ int gs_staged_add(const struct gs_core *core, struct gs_staged *staged, const gs
                                          .version = state->version,
                                          .updated = state->updated};
     compute_checksum(gs_slice_make(state->state.bytes, state->state.length), added->checksum);
-    int error = summarize(core, state, &added->kept.marks, &hash);
+    int error = summarize(core, state, added, &hash);
     if (error == 0 && !gs_cold_may_begin(core, &added->kept)) {
         gs_buffer_append(&added->kept.state, state->state.bytes, state->state.length);
         error = added->kept.state.failed;

@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
 #include "node/core/cold/lost.h"
+#include "node/core/snapshot/confirmation.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/recovery.h"
 
@@ -65,6 +66,12 @@ static void prepare_graft(struct gs_node *node, struct gs_update *update) {
 void gs_node_carry_out_snapshot(struct gs_node *node, struct gs_update *update) {
     const struct gs_core_install *install = update->install;
     if (install != NULL) {
+        const char *region = gs_bootstrap_confirmed_by(node->core);
+        if (region != NULL) {
+            gs_log(GS_LOG_INFO, "snapshot_confirmed", "%s has confirmed the snapshot", region);
+        } else {
+            gs_log(GS_LOG_INFO, "snapshot_unconfirmed", "only its sender has signed the snapshot");
+        }
         gs_stager_take_staged(node->stager, node->core);
     }
     if (install != NULL && node->repair == GS_REPAIR_FETCHING) {

@@ -135,6 +135,27 @@ class Bootstrap(unittest.TestCase):
         self.ap.start()
         self.check(self.eu, self.us)
 
+    def test_the_index_is_built_from_the_transfer(self):
+        """Only the chunks that were requested before the schema lack their indexed values."""
+        self.eu.start()
+        fields = {"/gold": {"type": "counter", "index": True}, "/tags": {"type": "set", "index": True}}
+        self.assertEqual(self.eu.call("PUT", "/schema/player", {"fields": fields}).status, 200)
+        for at in range(0, 20000, 1000):
+            events = [{"aggregateType": "player", "eventType": "t", "aggregateId": f"p{i % AGGREGATES}",
+                       "ops": [{"op": "increment", "path": "/gold", "by": 1 + i % 4},
+                               {"op": "add", "path": "/tags", "value": f"t{i % 5}"}]} for i in range(at, at + 1000)]
+            self.assertEqual(self.eu.call("POST", "/events", {"events": events}).status, 201)
+        self.ap.extra["GS_BOOTSTRAP_RATE"] = "100000000"  # With a limit, only one chunk is requested ahead.
+        query = "/state/player?where=/gold:gte:30&where=/tags:has:t1&count=true&limit=1"
+        for _ in ("from memory", "from the store"):
+            self.ap.start()
+            wait_for("the index answers", lambda: self.ap.call("GET", query).json.get("count") == AGGREGATES // 10)
+            self.assertIn("snapshot_unconfirmed", self.ap.log())
+            wait_for("the metrics are published",
+                     lambda: self.ap.metric("gs_index_bytes") >= 0.9 * self.eu.metric("gs_index_bytes"))
+            self.assertLess(self.ap.metric('gs_cache_hits_total{level="l3"}'), AGGREGATES // 3)
+            self.ap.kill()
+
     def half_way(self):
         self.ap.extra["GS_BOOTSTRAP_RATE"] = "250000"
         self.ap.start(wait=False)
