@@ -1,7 +1,7 @@
 """Rehearses a shard's procedures under a steady load, and prints their durations, pauses and memory as a table.
 
 The exit status is 0 only if every stage ended, and every region has each acknowledged purchase exactly once.
-README.md describes the method.
+After an interruption, repeat the command with the same --folder. README.md describes the method.
 """
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ import time
 from pathlib import Path
 
 from benchmark_meters import read_usage
+from rehearsal_report import audit_result, conditions, finished_rows, has_markers, is_finished, write_page
 from rehearsal_rows import Rehearsal, size, table
-from rehearsal_stages import STAGES, retire_guest, undo_interrupted_restore
-from rehearsal_world import SQLITE_REGION, World, disk_bytes, progress, read_facts
+from rehearsal_stages import STAGES, retire_guest, undo_interrupted_restore, wait_returned
+from rehearsal_world import SHAPE, SQLITE_REGION, World, disk_bytes, progress, read_facts
+from sizing import CAPACITY
 from support.postgres import is_open
 from support.realistic import ITEMS
 
-# The options that describe a world, with their defaults. A prepared folder keeps its own values.
-SHAPE = {"players": 250_000, "regions": 3, "history": 12, "dormant_items": ITEMS}
 # Bytes of disk for a player and for a purchase, in one store.
 SQLITE_BYTES, POSTGRES_BYTES = (31_000, 400), (24_000, 1300)
 FIXED_BYTES, WAL_BYTES_MAX = 200e6, 1.2e9
@@ -45,14 +45,19 @@ def parse_options() -> argparse.Namespace:
     add("--history", type=int, help=f"earlier purchases, as a multiple of --players (default: {SHAPE['history']})")
     add("--dormant-items", type=int, help=f"smaller dormant players are faster to create (default: {ITEMS})")
     add("--folder", type=Path, help="prepares the world here, or continues with it (default: a temporary folder)")
-    add("--only", action="append", choices=["prepare", *STAGES], help="runs only this stage; can be repeated")
+    add("--only", action="append", choices=["prepare", *STAGES], help="runs this stage, even if finished; repeatable")
     add("--budget-mb", type=int, default=2000, help="the memory budget of each process (default: %(default)s)")
     add("--rate", type=int, default=200, help="purchases per second of the steady load (default: %(default)s)")
     add("--aftermath", type=float, default=10, help="seconds of load after each procedure (default: %(default)s)")
     add("--patience", type=float, default=3600, help="the limit of each wait, in seconds (default: %(default)s)")
     add("--set", type=setting, action="append", default=[], metavar="NAME=VALUE", help="a setting of all nodes")
+    add("--page", type=Path, help="receives the complete table (default: docs/capacity.md, at full size without --set)")
     options = parser.parse_args()
     facts = read_facts(options.folder) if options.folder else {}
+    if facts and "stages" not in facts:
+        parser.error(f"{options.folder} is from an earlier version of this script")
+    if "failure" in facts:
+        parser.error(f"use a new folder, because in {options.folder} {facts['failure']}")
     for name, default in SHAPE.items():
         if getattr(options, name) is None:
             setattr(options, name, facts.get(name, default))
@@ -61,7 +66,13 @@ def parse_options() -> argparse.Namespace:
     if options.players < 30 or options.rate < 1 or options.history < 0 or options.dormant_items < 10:
         parser.error("the minimums are --players 30, --rate 1, --history 0 and --dormant-items 10")
     if not facts and options.folder and options.folder.exists() and any(options.folder.iterdir()):
-        parser.error(f"{options.folder} is not empty, and has no completely prepared world")
+        parser.error(f"{options.folder} is not empty, and has no world")
+    if options.page is None and options.players >= SHAPE["players"] and not options.set:
+        options.page = CAPACITY
+    if options.page and not has_markers(options.page):
+        parser.error(f"{options.page} lacks the markers that {CAPACITY} has for this script")
+    defaults = SHAPE | {name: parser.get_default(name) for name in ("budget_mb", "rate", "aftermath")}
+    options.conditions = conditions(options, defaults)
     return options
 
 
@@ -107,59 +118,55 @@ def wait_idle(world: World, seconds: float) -> None:
 
 def prepare(rehearsal: Rehearsal) -> None:
     world = rehearsal.world
-    with rehearsal.without_load("creating the players", SQLITE_REGION):
-        world.start()
-        rehearsal.game.create_players()
+    if world.facts["created"] < world.options.players:
+        with rehearsal.without_load("creating the players", SQLITE_REGION):
+            rehearsal.game.create_players()
     with rehearsal.without_load("writing the history", SQLITE_REGION) as row:
         rehearsal.game.create_history()
         wait_idle(world, world.options.patience / 10)
         row.details += [f"{name} has {size(disk_bytes(world.folder / name))}" for name in (SQLITE_REGION, "postgres")]
-    world.facts = {name: getattr(world.options, name) for name in SHAPE} | {"joins": 0, "erasures": 0}
-    world.save()
+    rehearsal.game.save(is_prepared=True)
 
 
-def resume(rehearsal: Rehearsal) -> None:
-    """The folder has a ledger only between runs, because an interrupted run leaves purchases with unknown results."""
+def start(rehearsal: Rehearsal) -> None:
+    """Starts the regions, and cleans up after an interrupted stage."""
     world, game = rehearsal.world, rehearsal.game
-    ledger = world.facts.pop("ledger", None)
-    world.save()
+    was_interrupted = world.facts.get("is_running")
+    game.save(is_running=True, runs=world.facts["runs"] + 1)
     undo_interrupted_restore(world)
-    with rehearsal.without_load("starting all regions", SQLITE_REGION):
-        world.start()
-        retire_guest(world)
-        if ledger is None:
-            progress("the last run did not end, so the audit covers only the purchases of this run")
-            game.recount()
-            world.facts["unaudited"] = game.ledger.total()
-        else:
-            game.ledger.update(dict(ledger))
-        for node in world.active.values():
-            game.wait_writable(node.region)
-            game.wait_indexed(node)
-    wait_idle(world, world.options.aftermath)  # A new incarnation inherits its rights for much longer.
+    progress("starting all regions")
+    world.start()
+    if world.facts["created"] < world.options.players:
+        return
+    retire_guest(world)
+    world.wait_converged()
+    wait_returned(world)
+    if was_interrupted:
+        game.recount()
+    for node in world.active.values():
+        game.wait_writable(node.region)
+        game.wait_indexed(node)
+    wait_idle(world, 6 * world.options.aftermath)
 
 
-def rehearse(rehearsal: Rehearsal) -> str:
-    """Returns the result of the audit."""
+def rehearse(rehearsal: Rehearsal) -> None:
     world, game = rehearsal.world, rehearsal.game
-    (resume if world.facts else prepare)(rehearsal)
-    for name in world.options.only or STAGES:
+    start(rehearsal)
+    if not world.facts.get("is_prepared"):
+        prepare(rehearsal)
+    for name in world.options.only or [name for name in STAGES if not is_finished(world, name)]:
         if name != "prepare":
+            world.facts["stages"].pop(name, None)
+            world.save()
+            rehearsal.rows.clear()
             STAGES[name](rehearsal)
+            rows = list(map(str, rehearsal.rows[-1:]))  # An earlier row is from a stage that this one needed.
+            world.facts["stages"][name] = {"conditions": world.options.conditions, "rows": rows}
+            game.save()
     with rehearsal.without_load("audit", SQLITE_REGION):
         game.audit(game.ledger)
-    world.facts["ledger"] = list(game.ledger.items())
-    world.save()
+    game.save(is_running=False)
     world.stop(*world.running())
-    audited = game.ledger.total() - world.facts.get("unaudited", 0)
-    return f"Each of the {audited:,} acknowledged purchases is counted exactly once in every region."
-
-
-def describe(options: argparse.Namespace) -> str:
-    return (f"{options.regions} regions have {options.players:,} players, and each node has a budget of "
-            f"{size(options.budget_mb * 1e6)}. A tenth of the players is active, and a dormant one has "
-            f"{options.dormant_items} items.\nThe steady load is up to {options.rate:,} reads and as many purchases "
-            "per second." + "".join(f" `{name}={value}` is set." for name, value in options.set))
 
 
 def main() -> None:
@@ -167,12 +174,15 @@ def main() -> None:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     with contextlib.ExitStack() as stack:
         claim_folder(options, stack)
-        rehearsal = Rehearsal(World(options, stack))
+        world = World(options, stack)
         try:
-            result = rehearse(rehearsal)
+            rehearse(Rehearsal(world))
         finally:
-            print(f"{describe(options)}\n\n{table(rehearsal.rows)}\n", flush=True)
-        print(result)
+            print(f"{options.conditions}\n\n{table(finished_rows(world))}\n", flush=True)
+    print(audit_result(world))
+    if options.page and all(is_finished(world, name) for name in STAGES):
+        write_page(world)
+        progress(f"wrote the table to {options.page}")
 
 
 if __name__ == "__main__":

@@ -29,7 +29,7 @@ function run(ctx, args)
 end"""}
 PLAYER, LEVELS = realistic.player(), 100
 CREATION_BATCH, PURCHASE_BATCH, READ_BATCH = 25, 100, 100
-ROUNDS = 10  # The preparation reports its progress this often, and lets the regions converge.
+ROUNDS = 10  # The preparation saves its progress this often, and lets the regions converge.
 SUBJECTS = 10  # They sign in once in each round of the history. Each erasure removes one.
 BATCH_CLIENTS, STEADY_CLIENTS = 2, 8  # in each region
 RETURNING_SHARE, SAMPLE = 0.1, 20
@@ -108,7 +108,7 @@ class Game:
         self.world, self.regions = world, list(world.active)
         self.players: int = world.options.players
         self.active, self.returning = range(self.players // 10), range(self.players // 10, self.players // 5)
-        self.ledger: collections.Counter[int] = collections.Counter()
+        self.ledger: collections.Counter[int] = collections.Counter(dict(world.facts["ledger"]))
         self.lock = threading.Lock()
 
     def of_region(self, region: str, players: Iterable[int]) -> list[int]:
@@ -118,6 +118,10 @@ class Game:
     def record(self, players: Iterable[int]) -> None:
         with self.lock:
             self.ledger.update(players)
+
+    def save(self, **facts: object) -> None:
+        self.world.facts.update(facts, ledger=list(self.ledger.items()))
+        self.world.save()
 
     @contextlib.contextmanager
     def clients(self, regions: Iterable[str], work: Callable[[Caller, str], None]) -> Iterator[None]:
@@ -172,17 +176,21 @@ class Game:
         for node in self.world.active.values():
             self.world.until("the homes", lambda: b'"agreed":true' in node.call("GET", "/schema/player").body)
         dormant = realistic.player(self.world.options.dormant_items)
-        for players in chunks(range(self.players), -(-self.players // ROUNDS)):
-            self.write_batches(players, lambda n: creation(n, PLAYER if n < self.returning.stop else dormant),
+        for players in chunks(range(self.world.facts["created"], self.players), -(-self.players // ROUNDS)):
+            states = self.read_states({SQLITE_REGION: list(players)})  # An interrupted run has created some.
+            missing = [player for (_, player), state in states.items() if state is None]
+            self.write_batches(missing, lambda n: creation(n, PLAYER if n < self.returning.stop else dormant),
                                CREATION_BATCH)
             self.world.wait_converged()
+            self.save(created=players[-1] + 1)
             progress(f"created {players[-1] + 1:,} players")
 
     def create_history(self) -> None:
-        for _ in range(ROUNDS):
+        for number in range(self.world.facts["rounds"], ROUNDS):
             self.sign_in(range(SUBJECTS))
             self.buy(random.choices(self.active, k=self.players * self.world.options.history // ROUNDS))
             self.world.wait_converged()
+            self.save(rounds=number + 1)
             progress(f"made {self.ledger.total():,} purchases")
 
     def wait_writable(self, region: str) -> None:
@@ -222,14 +230,18 @@ class Game:
             if state != {"gold": realistic.GOLD - realistic.PRICE * count, "xp": PLAYER["xp"] + 10 * count}:
                 wrong.append(f"p{player} made {count} purchases, but has {state} in {region}")
         if wrong:
-            raise AssertionError(f"the audit found {len(wrong)} wrong states: " + "; ".join(wrong[:10]))
+            self.save(failure=f"the audit found {len(wrong)} wrong states: " + "; ".join(wrong[:10]))
+            raise AssertionError(self.world.facts["failure"])
 
     def recount(self) -> None:
-        """Takes the ledger from the regions, for a world whose last run was interrupted."""
+        """Adds the purchases that an interrupted run made after it saved the ledger. No count can fall."""
         self.world.wait_converged()
         players = {region: self.of_region(region, range(self.returning.stop)) for region in self.regions}
+        known = self.ledger.total()
         for (_, player), state in self.read_states(players).items():
-            self.ledger[player] = (realistic.GOLD - state["gold"]) // realistic.PRICE
+            if (unknown := (realistic.GOLD - state["gold"]) // realistic.PRICE - self.ledger[player]) > 0:
+                self.ledger[player] += unknown
+        self.save(unaudited=self.world.facts["unaudited"] + self.ledger.total() - known)
 
 
 class SteadyLoad:

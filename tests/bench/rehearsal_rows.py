@@ -57,8 +57,8 @@ class Row:
         return f"| {' | '.join(cells)} |"
 
 
-def table(rows: list[Row]) -> str:
-    return "\n".join([f"| {' | '.join(COLUMNS)} |", "|---" * len(COLUMNS) + "|", *map(str, rows)])
+def table(rows: list[str]) -> str:
+    return "\n".join([f"| {' | '.join(COLUMNS)} |", "|---" * len(COLUMNS) + "|", *rows])
 
 
 def cpu_seconds(world: World) -> float:

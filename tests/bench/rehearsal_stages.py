@@ -121,7 +121,8 @@ def retire_guest(world: World) -> None:
     """Removes the region that joined, if there is one. A later restore would otherwise wait for it."""
     if region := world.facts.get("guest"):
         node = world.active[SQLITE_REGION]
-        world.operate(node, "retire", region)
+        # After an interruption, the region may be retired already, which gives 404.
+        world.until("the retirement", lambda: node.call("POST", f"/peers/{region}/retire", {}).status in (200, 404))
         world.wait_converged()
         world.command(node, "trust", "revoke", "--file", world.cluster.trust_file, "--region", region)
         reload_trust(world)
@@ -174,15 +175,19 @@ def write_in_isolation(rehearsal: Rehearsal, node: Node, counter: str) -> None:
     node.gossip_port, node.seeds = port, seeds
 
 
+def wait_returned(world: World) -> None:
+    def has_returned() -> bool:
+        statuses = [region.call("GET", "/cluster") for region in world.active.values()]
+        return all(status.status == 200 and not status.json["suspension"] for status in statuses)
+
+    world.until("no region is suspended", has_returned)
+
+
 def suspension(rehearsal: Rehearsal) -> None:
     world, game, counter = rehearsal.world, rehearsal.game, str(uuid.uuid4())
     if world.options.regions < 3:
         return progress("a suspension needs three regions")
     heir, node = world.active[SQLITE_REGION], list(world.active.values())[-1]
-
-    def has_returned() -> bool:
-        statuses = [region.call("GET", "/cluster") for region in world.active.values()]
-        return all(status.status == 200 and not status.json["suspension"] for status in statuses)
 
     with rehearsal.under_load("suspension and return", node.region, loses_disk=True) as row:
         write_in_isolation(rehearsal, node, counter)
@@ -194,7 +199,7 @@ def suspension(rehearsal: Rehearsal) -> None:
         game.record(players)
         row.reached("taken over")
         node.start(wait=False)
-        world.until("the return", has_returned)
+        wait_returned(world)
         row.reached("returned")
         wait_recovered(rehearsal, node, row)
     for region in world.active.values():
@@ -204,6 +209,5 @@ def suspension(rehearsal: Rehearsal) -> None:
         raise AssertionError(f"{node.region} lists {listed} of {UNREPLICATED} lost purchases")
 
 
-# After each of the last two stages, a region inherits the rights of many players, which would slow the other stages.
 STAGES: dict[str, Callable[[Rehearsal], None]] = {
     stage.__name__: stage for stage in (backup, next_backup, kill, takeover, erasure, join, restore, suspension)}

@@ -20,10 +20,13 @@ from benchmark_sides import POSTGRES_SETTINGS
 from support.cluster import REGIONS, Cluster, Node
 from support.http_client import Client, token
 from support.postgres import Postgres
+from support.realistic import ITEMS
 from support.standbys import add_process
 from support.waits import wait_for_progress
 
 SQLITE_REGION, POSTGRES_REGION = REGIONS[:2]
+# The options that describe a world, with their defaults. A folder keeps the values of its first run.
+SHAPE = {"players": 250_000, "regions": 3, "history": 12, "dormant_items": ITEMS}
 TOKEN = token("rehearsal", exp=int(time.time()) + 7 * 86400)
 NODE_PRIORITY = 10  # A node lowers its niceness by so much, if it may.
 BEGAN = time.monotonic()
@@ -44,12 +47,21 @@ def disk_bytes(folder: Path) -> int:
     return total
 
 
+def raise_priority(pid: int) -> None:
+    """Gives a process the priority of the nodes, which would otherwise starve it on busy cores."""
+    with contextlib.suppress(PermissionError):
+        os.setpriority(os.PRIO_PROCESS, pid, os.getpriority(os.PRIO_PROCESS, 0) - NODE_PRIORITY)
+
+
 class KeptPostgres(Postgres):
     """A server whose data is in `kept`, and stays there."""
 
     def __init__(self, kept: Path) -> None:
         self.kept = kept
-        super().__init__(**POSTGRES_SETTINGS)
+        super().__init__(start=False, **POSTGRES_SETTINGS)
+        self.start(wait=False)
+        raise_priority(self.process.pid)  # Its children inherit that. A starved server cannot renew the lease.
+        self.wait_ready()
 
     def make_data(self) -> None:
         if not self.kept.exists():
@@ -68,6 +80,8 @@ class KeptNode(Node):
             with open(cluster.trust_file, "a", encoding="utf-8") as trust:
                 print(self.trust_line, file=trust)
         self.directory, self.key_file, self.log_path = str(kept), str(kept / "key"), str(kept / "node.log")
+        with contextlib.suppress(FileNotFoundError):  # The errors of an interrupted run must not fail this one.
+            os.rename(self.log_path, kept / f"node-until-{int(time.time())}.log")
 
     def client(self, bearer: str | None = None, timeout: float = 120) -> Client:
         return Client(self.http_port, bearer or TOKEN, timeout)
@@ -81,7 +95,9 @@ class World:
     def __init__(self, options: argparse.Namespace, stack: contextlib.ExitStack) -> None:
         self.options = options
         self.folder: Path = options.folder
-        self.facts: dict[str, Any] = read_facts(self.folder)
+        self.facts: dict[str, Any] = read_facts(self.folder) or {name: getattr(options, name) for name in SHAPE} | {
+            "created": 0, "rounds": 0, "joins": 0, "erasures": 0, "ledger": [], "unaudited": 0, "runs": 0, "stages": {}}
+        self.save()
         self.has_failed = threading.Event()
         self.command_peak_bytes = 0
         self.postgres = stack.enter_context(KeptPostgres(self.folder / "postgres"))
@@ -172,8 +188,7 @@ class World:
                 subprocess.Popen(arguments, env=node.environment(), stdin=subprocess.DEVNULL, stdout=output,
                                  stderr=subprocess.STDOUT) as process:
             try:
-                with contextlib.suppress(PermissionError):  # On busy cores, the nodes' priority would starve it.
-                    os.setpriority(os.PRIO_PROCESS, process.pid, os.getpriority(os.PRIO_PROCESS, 0) - NODE_PRIORITY)
+                raise_priority(process.pid)
                 _, status, usage = self.until(
                     f"{words[0]} ends", lambda: ended if (ended := os.wait4(process.pid, os.WNOHANG))[0] else None)
                 process.returncode = os.waitstatus_to_exitcode(status)
@@ -192,5 +207,5 @@ class World:
 
 
 def read_facts(folder: Path) -> dict[str, Any]:
-    """The result is empty unless the folder has a prepared world."""
+    """The result is empty unless the folder has a world."""
     return dict(json.loads((folder / "facts.json").read_text())) if (folder / "facts.json").exists() else {}
