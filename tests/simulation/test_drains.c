@@ -2,6 +2,7 @@
  * must go on while a drained region is stopped, or an heir acts for a closed origin. Region 0 begins with 100 gold and
  * the home of a thing. */
 #include "node/core/storage.h"
+#include "tests/simulation/chain_players.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/drains.h"
 #include "tests/simulation/homes.h"
@@ -20,16 +21,19 @@
 enum { NODES = 3, ALL = (1 << NODES) - 1, SETTLE_MS = 8000 };
 
 static const struct gs_slice gold = {(const uint8_t *)"gold", 4};
+static const struct gs_slice purse = {(const uint8_t *)SIM_PURSE, sizeof SIM_PURSE - 1};
 
-/* Returns the error of a write of one op to t/0. */
-static int write_op(struct sim_world *world, uint32_t node, struct gs_op op, int64_t by) {
+/* Returns the error of a write of one op to t/0, or else to purse/NUMBER. */
+static int write_to(struct sim_world *world, uint32_t node, int number, struct gs_op op, int64_t by) {
+    char id[16];
+    const int id_length = snprintf(id, sizeof id, "%d", number);
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     struct gs_buffer value = {0};
     gs_write_int(&value, by);
     op.path = (struct gs_path){.depth = 1, .names = &gold};
     op.value = gs_slice_make(value.bytes, op.kind == GS_OP_CREATE ? 0 : value.length);
-    const struct gs_write_change change = {.aggregate_type = gs_slice_make("t", 1),
-                                           .aggregate_id = gs_slice_make("0", 1),
+    const struct gs_write_change change = {.aggregate_type = number == 0 ? gs_slice_make("t", 1) : purse,
+                                           .aggregate_id = gs_slice_make(id, (size_t)id_length),
                                            .kind = op.kind == GS_OP_UNSET ? GS_WRITE_DELETE : GS_WRITE_OPS,
                                            .ops = &op,
                                            .op_count = op.kind == GS_OP_UNSET ? 0 : 1};
@@ -50,6 +54,10 @@ static int write_op(struct sim_world *world, uint32_t node, struct gs_op op, int
     gs_command_free(command);
     gs_buffer_close(&value);
     return error;
+}
+
+static int write_op(struct sim_world *world, uint32_t node, struct gs_op op, int64_t by) {
+    return write_to(world, node, 0, op, by);
 }
 
 static int spend(struct sim_world *world, uint32_t node, int64_t amount) {
@@ -403,6 +411,59 @@ static void test_a_start_repeats_only_an_unfinished_walk(void **state) {
     assert_int_equal(world->nodes[0].core->closings->closed_count, 1);
 }
 
+enum { PURSES = 200, DELETED_PURSES = 10 };
+
+/* Creates purse/FIRST and so on in `node`, and stops it. Region 1 then deletes the first few. */
+static void leave_purses(struct sim_world *world, uint32_t node, int first, int count) {
+    const struct gs_op create = {.kind = GS_OP_CREATE, .type = GS_TYPE_BOUNDED_COUNTER};
+    for (int i = first; i < first + count; i++) {
+        assert_int_equal(write_to(world, node, i, create, 0), 0);
+        assert_int_equal(write_to(world, node, i, (struct gs_op){.kind = GS_OP_INCREMENT}, 5), 0);
+    }
+    sim_run(world, 500);
+    stop(world, node);
+    for (int i = first; i < first + DELETED_PURSES; i++) {
+        assert_int_equal(write_to(world, 1, i, (struct gs_op){.kind = GS_OP_UNSET}, 0), 0);
+    }
+}
+
+static int count_undeleted(const struct sim_world *world, int first) {
+    int count = 0;
+    for (int i = first; i < first + DELETED_PURSES; i++) {
+        char id[16];
+        const struct gs_slice name = gs_slice_make(id, (size_t)snprintf(id, sizeof id, "%d", i));
+        count += gs_home_aggregate_exists(gs_cell_find(world->nodes[1].core, purse, name));
+    }
+    return count;
+}
+
+/* Region 0 inherits its own purses, and later those of region 2. */
+static void test_a_long_walk_is_slow_except_for_deleted_counters(void **state) {
+    struct sim_world *world = *state;
+    leave_purses(world, 0, 1, PURSES);
+    start(world, 0, false);
+    restore_without_walk(world);
+    assert_int_equal(count_undeleted(world, 1), DELETED_PURSES);
+    takeover_of(world, 0)->cost_ms = UINT32_MAX; /* as after many other aggregates */
+    takeover_of(world, 0)->resume_mono_ms = 0;
+    sim_run(world, 2000);
+    assert_int_equal(count_undeleted(world, 1), 0);
+    assert_false(sim_all_closed(world));
+
+    takeover_of(world, 0)->resume_mono_ms = UINT64_MAX;
+    leave_purses(world, 2, 1000, DELETED_PURSES);
+    world->plan.retires = true;
+    sim_order_retirement(world, &world->nodes[0]);
+    sim_run(world, SETTLE_MS);
+    assert_int_equal(count_undeleted(world, 1000), DELETED_PURSES);
+    takeover_of(world, 0)->resume_mono_ms = 0;
+    sim_run(world, 2000);
+    assert_int_equal(count_undeleted(world, 1000), 0);
+    assert_false(sim_all_closed(world));
+    sim_run(world, 2 * (uint64_t)SETTLE_MS);
+    assert_true(sim_all_closed(world));
+}
+
 /* Step 4. The drain reaches the disk and no other region. */
 static void test_a_crash_in_the_middle(void **state) {
     struct sim_world *world = *state;
@@ -536,6 +597,7 @@ int main(void) {
         SCENE(test_a_restored_region_inherits_on_demand),
         SCENE(test_only_the_heir_of_a_retired_region_inherits_on_demand),
         SCENE(test_a_start_repeats_only_an_unfinished_walk),
+        SCENE(test_a_long_walk_is_slow_except_for_deleted_counters),
         SCENE(test_a_crash_in_the_middle),
         SCENE(test_all_regions_drain_at_once),
         SCENE(test_a_peer_cannot_take_rights_without_a_drain),

@@ -35,10 +35,12 @@ struct gs_peer_lease {
 struct gs_takeover {
     bool is_due; /* another walk must begin */
     bool is_walking;
+    bool is_slow;            /* the walk is in its second pass */
     bool has_skipped;        /* the latest walk has left rights that were lent, or that it could not read or take */
     bool is_noted;           /* the store has GS_NOTE_TAKEOVER */
     size_t bucket;           /* the next one of core->cells.table */
     uint64_t resume_mono_ms; /* the walk pauses until this time */
+    uint64_t cost_ms;        /* the estimated cost of the walk's events and loads so far */
     uint32_t ahead;          /* how many states the walk loads when it next lacks one */
     uint32_t reviewed_count; /* `closed_count` at the last review */
     gs_origin by;            /* the walks cover the closings that this origin has written up to `seq` */

@@ -1,8 +1,11 @@
 /* Moves the homes and rights that closed origins hold to their heir, with one event for each aggregate that has any.
  *
  * No request of this node depends on the walk, because a write takes over what it needs (node/core/drain/actor.c). The
- * walk is throttled, because other regions must apply its events before any later transfer of a home or of rights. It
- * visits some aggregates at a time, and waits for states that are not in memory.
+ * walk is urgent only for rights that must be discarded. For all others, it changes the holder that documents name.
+ *
+ * Every region must load the aggregate to apply an event of the walk, so the walk pauses for each event's estimated
+ * cost. Once these costs reach QUICK_COST_MS, it skips all that is not urgent. A second pass then visits the rest,
+ * SLOWDOWN times more slowly.
  *
  * An origin walks after it has closed another one, and again if a region gives rights to an origin from which it
  * inherits. A start repeats the walk unless the note GS_NOTE_TAKEOVER, [origin, seq], covers all closings of the node's
@@ -35,7 +38,9 @@ enum {
     MS_PER_EVENT = 2,
     /* The first event of a new origin makes every region load, unpack and pack the whole aggregate. */
     BYTES_PER_MS = 2048,
-    MS_PER_EVENT_MAX = 100
+    MS_PER_EVENT_MAX = 100,
+    QUICK_COST_MS = 20000,
+    SLOWDOWN = 16
 };
 
 struct taking {
@@ -125,15 +130,30 @@ int gs_takeover_discard_late(struct gs_core *core, struct gs_slice type, struct 
     return error == 0 ? GS_EBUSY : error == GS_EINVAL ? 0 : error; /* an action may have read the discarded amount */
 }
 
-static bool is_to_come(const struct gs_cell *cell) {
-    return cell->aggregate == NULL && cell->has_rights && !cell->unreadable;
+static int is_dropped(void *context, const struct gs_rights *rights) {
+    (void)context;
+    return rights->is_unset ? 1 : 0;
+}
+
+/* True if the cell is left for the second pass. */
+static bool is_deferred(const struct gs_takeover *takeover, const struct gs_cell *cell) {
+    if (takeover->is_slow || takeover->cost_ms < QUICK_COST_MS || cell->has_tombstone) {
+        return false;
+    }
+    return cell->aggregate != NULL ? gs_aggregate_visit_rights(cell->aggregate, is_dropped, NULL) == 0
+                                   : !cell->leaves_rights;
+}
+
+static bool is_to_come(const struct gs_takeover *takeover, const struct gs_cell *cell) {
+    return cell->aggregate == NULL && cell->has_rights && !cell->unreadable && !is_deferred(takeover, cell);
 }
 
 /* Loads the next states that may hold rights. They stay in a full cache until their visit, so the walk asks only for as
  * many as it normally visits in half of GS_COLD_STAY_MS. While they need no event, it asks for more each time. */
 static int ask_ahead(struct gs_core *core) {
     gs_cold_await_rights(core, true);
-    const uint32_t ahead = core->closings->takeover.ahead > 0 ? core->closings->takeover.ahead : 1;
+    const struct gs_takeover *takeover = &core->closings->takeover;
+    const uint32_t ahead = takeover->ahead > 0 && !takeover->is_slow ? takeover->ahead : 1;
     core->closings->takeover.ahead = 2 * ahead < AHEAD_MAX ? 2 * ahead : AHEAD_MAX;
     size_t end = core->closings->takeover.bucket + BUCKETS_AHEAD;
     int error = 0;
@@ -141,7 +161,7 @@ static int ask_ahead(struct gs_core *core) {
     for (size_t i = core->closings->takeover.bucket, asked = 0; error == 0 && i < end && asked < ahead; i++) {
         for (struct gs_table_entry *it = gs_table_bucket(&core->cells.table, i); error == 0 && it != NULL;
              it = it->next) {
-            if (is_to_come((struct gs_cell *)it)) {
+            if (is_to_come(takeover, (struct gs_cell *)it)) {
                 error = gs_cold_ask_in_background(core, (struct gs_cell *)it);
                 asked++;
             }
@@ -155,23 +175,30 @@ static uint64_t pause_after_event(const struct gs_cell *cell) {
     return ms < MS_PER_EVENT_MAX ? ms : MS_PER_EVENT_MAX;
 }
 
-/* Looks into the next bucket, and adds the pauses for the events that it writes to `pause_ms`. `ret_waits`: something
+/* Looks into the next bucket, and adds the pauses for its events and loads to `pause_ms`. `ret_waits`: something
  * of it has to be loaded first. */
 static int look(struct gs_core *core, uint64_t *pause_ms, bool *ret_waits) {
     struct gs_takeover *takeover = &core->closings->takeover;
     size_t names = core->cells.table.count;
+    uint64_t loads_ms = 0;
     struct gs_table_entry *it = gs_table_bucket(&core->cells.table, takeover->bucket);
     for (; it != NULL && names == core->cells.table.count; it = it->next) {
         struct gs_cell *cell = (struct gs_cell *)it;
-        if (is_to_come(cell)) {
+        if (is_deferred(takeover, cell)) {
+            continue;
+        }
+        if (is_to_come(takeover, cell)) {
             *ret_waits = true;
             return cell->asked ? 0 : ask_ahead(core);
         }
         const uint64_t version = cell->version;
         int error = cell->aggregate != NULL ? take_from(core, cell) : 0;
         if (cell->version != version) {
-            *pause_ms += pause_after_event(cell);
+            *pause_ms += pause_after_event(cell) * (takeover->is_slow ? SLOWDOWN : 1);
+            takeover->cost_ms += pause_after_event(cell);
             takeover->ahead = (uint32_t)(GS_COLD_STAY_MS / 2 / pause_after_event(cell));
+        } else if (cell->is_passing && cell->has_rights) {
+            loads_ms += pause_after_event(cell); /* a load costs about 1/SLOWDOWN of an event */
         }
         if (error == GS_ENOMEM) {
             return error;
@@ -179,6 +206,8 @@ static int look(struct gs_core *core, uint64_t *pause_ms, bool *ret_waits) {
         takeover->is_due = takeover->is_due || error == GS_EBUSY;
         takeover->has_skipped = takeover->has_skipped || error != 0 || (cell->aggregate == NULL && cell->has_rights);
     }
+    takeover->cost_ms += loads_ms;
+    *pause_ms += takeover->is_slow ? loads_ms : 0;
     takeover->bucket +=
         names == core->cells.table.count ? 1 : 0; /* else what is written there has made a new one: again */
     return 0;
@@ -210,6 +239,9 @@ void gs_takeover_review(struct gs_core *core) {
     if (takeover->reviewed_count != core->closings->closed_count && gs_closing_are_own_stored(core)) {
         takeover->reviewed_count = core->closings->closed_count;
         takeover->is_due = takeover->is_due || has_new_closing(core);
+        if (takeover->is_due && takeover->is_slow) { /* urgent work must not wait for the end of the second pass */
+            takeover->is_walking = takeover->is_slow = false;
+        }
         gs_timers_request_review(core);
         gs_waits_wake(core);
         gs_cells_invalidate_views(core); /* state documents name their homes */
@@ -256,6 +288,14 @@ static int set_noted(struct gs_takeover *takeover, bool is_noted, struct gs_upda
     return gs_update_note(update, GS_NOTE_TAKEOVER, &note);
 }
 
+/* If another walk is due, its first pass precedes the second one, and does only urgent work. */
+static void end_pass(struct gs_takeover *takeover) {
+    const bool has_deferred = !takeover->is_slow && takeover->cost_ms >= QUICK_COST_MS;
+    takeover->is_walking = takeover->is_slow = has_deferred && !takeover->is_due;
+    takeover->cost_ms = has_deferred ? takeover->cost_ms : 0;
+    takeover->bucket = 0;
+}
+
 static int walk(struct gs_core *core) {
     struct gs_takeover *takeover = &core->closings->takeover;
     struct gs_time_slice slice = {.clock_us = core->config.busy_us};
@@ -273,6 +313,12 @@ static int walk(struct gs_core *core) {
     }
     takeover->resume_mono_ms = core->mono_ms + pause_ms;
     takeover->is_walking = takeover->bucket < core->cells.table.bucket_count;
+    if (!takeover->is_walking) {
+        end_pass(takeover);
+    }
+    if (takeover->is_slow && !waits) {
+        gs_cold_await_rights(core, false);
+    }
     takeover->by = core->origins.self->origin;
     takeover->seq = find_own_seq(core);
     return error;
