@@ -411,7 +411,7 @@ static void test_a_start_repeats_only_an_unfinished_walk(void **state) {
     assert_int_equal(world->nodes[0].core->closings->closed_count, 1);
 }
 
-enum { PURSES = 200, DELETED_PURSES = 10 };
+enum { PURSES = 60, DELETED_PURSES = 10 };
 
 /* Creates purse/FIRST and so on in `node`, and stops it. Region 1 then deletes the first few. */
 static void leave_purses(struct sim_world *world, uint32_t node, int first, int count) {

@@ -40,7 +40,8 @@ enum {
     BYTES_PER_MS = 2048,
     MS_PER_EVENT_MAX = 100,
     QUICK_COST_MS = 20000,
-    SLOWDOWN = 16
+    LOAD_SLOWDOWN = 4, /* for a state that the second pass loads, but that needs no event */
+    SLOWDOWN = 64
 };
 
 struct taking {
@@ -198,7 +199,7 @@ static int look(struct gs_core *core, uint64_t *pause_ms, bool *ret_waits) {
             takeover->cost_ms += pause_after_event(cell);
             takeover->ahead = (uint32_t)(GS_COLD_STAY_MS / 2 / pause_after_event(cell));
         } else if (cell->is_passing && cell->has_rights) {
-            loads_ms += pause_after_event(cell); /* a load costs about 1/SLOWDOWN of an event */
+            loads_ms += pause_after_event(cell);
         }
         if (error == GS_ENOMEM) {
             return error;
@@ -207,7 +208,7 @@ static int look(struct gs_core *core, uint64_t *pause_ms, bool *ret_waits) {
         takeover->has_skipped = takeover->has_skipped || error != 0 || (cell->aggregate == NULL && cell->has_rights);
     }
     takeover->cost_ms += loads_ms;
-    *pause_ms += takeover->is_slow ? loads_ms : 0;
+    *pause_ms += takeover->is_slow ? LOAD_SLOWDOWN * loads_ms : 0;
     takeover->bucket +=
         names == core->cells.table.count ? 1 : 0; /* else what is written there has made a new one: again */
     return 0;
