@@ -4,6 +4,7 @@ from __future__ import annotations
 import contextlib
 import json
 import random
+import re
 import shutil
 import signal
 import uuid
@@ -124,7 +125,8 @@ def retire_guest(world: World) -> None:
         # After an interruption, the region may be retired already, which gives 404.
         world.until("the retirement", lambda: node.call("POST", f"/peers/{region}/retire", {}).status in (200, 404))
         world.wait_converged()
-        world.command(node, "trust", "revoke", "--file", world.cluster.trust_file, "--region", region)
+        if re.search(rf"^{region} \S+$", Path(world.cluster.trust_file).read_text(), re.MULTILINE):  # not yet revoked
+            world.command(node, "trust", "revoke", "--file", world.cluster.trust_file, "--region", region)
         reload_trust(world)
         shutil.rmtree(world.folder / region / "data", ignore_errors=True)
         del world.facts["guest"]

@@ -61,6 +61,7 @@ class Rehearsal(unittest.TestCase):
         self.assertEqual(len([row for row in rows[1:] if row[3].strip()]), len(STAGES), output)  # those with a pause
         self.assertIn("the backup has", output)
         self.assertIn("exactly once", output)
+        self.assertEqual((self.folder / "trust").read_text().count("revoked"), 2)  # both regions that joined
         self.assertIn("was prepared with --players 30", self.rehearse("--players", "40", status=2).stderr)
 
         path = self.folder / "facts.json"
