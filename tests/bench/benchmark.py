@@ -1,7 +1,7 @@
 """Measures Global State, Redis and PostgreSQL with one load generator, in turns, and prints a Markdown table.
 
-Each realistic row writes its block of docs/performance.md as soon as it ends, and updates the sizing table of
-docs/capacity.md and the figures in README.md. The small rows share one table, which only a run of all of them writes.
+A row that has a block in docs/performance.md or docs/capacity.md writes it as soon as it ends, and updates the sizing
+table and README.md. The small rows share one block, which only a run of all of them writes.
 The report of each turn goes to stderr. The exit status is 1 if a row, a request or a client failed.
 The servers store their data under TMPDIR, which must be on the disk that you want to measure."""
 from __future__ import annotations
@@ -10,27 +10,32 @@ import argparse
 import contextlib
 import json
 import os
+import re
 import resource
 import subprocess
 import sys
 import tempfile
 import time
 import traceback
+from pathlib import Path
 from typing import Callable
 
 import sizing
 from benchmark_rows import ROWS, Case
 from benchmark_sides import NodeSide, RedisSide, Side, wait_quiet, wait_stored
-from benchmark_table import Results, Turn, failures, split_page, table, targets, write_page
+from benchmark_table import Results, Turn, failures, markers, split_page, table, targets, write_page
 from deployment_rows import DEPLOYMENTS
 from realistic_games import Stage
 from realistic_rows import CLIENTS, LONG, REALISTIC, headline
+from script_rows import SCRIPTS
 from support.http_client import token
 
-ROOT = os.path.normpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", ".."))
-PAGE, README = os.path.join(ROOT, "docs", "performance.md"), os.path.join(ROOT, "README.md")
-MEASUREMENTS = {**REALISTIC, **DEPLOYMENTS, **LONG}
-GROUPS = {"realistic": [*REALISTIC, *DEPLOYMENTS], "small": list(ROWS)}
+README = sizing.DOCS.parent / "README.md"
+MEASUREMENTS = {**REALISTIC, **DEPLOYMENTS, **LONG, **SCRIPTS}
+GROUPS = {"manual": ["regions", "saturation", "cost", "hit-rate", "keys", *ROWS,
+                     *(name for name in SCRIPTS if name != "market")],
+          "realistic": [*REALISTIC, *DEPLOYMENTS], "small": list(ROWS)}
+DEFAULTS = {"scale": 1, "seconds": 3, "rounds": 1, "soak_minutes": 30}  # of the options that change the figures
 SETTLE_SECONDS, SETTLE_AFTER_FILL_SECONDS = 10, 60
 DEFERRED_INTERVALS = 5  # A node starts its deferred checkpoints up to two seconds after heavy traffic has ended.
 SERVERS: dict[str, Callable[[contextlib.ExitStack, str], Side]] = {
@@ -146,63 +151,83 @@ def output_of(*command: str) -> str:
     return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
 
 
-def conditions(options: argparse.Namespace) -> str:
-    redis = output_of("redis-server", "--version").partition("v=")[2].split()[0]
-    return (f"Cores: {len(os.sched_getaffinity(0))}. Redis: {redis}. Rounds: {options.rounds}. "
-            f"`--seconds`: {options.seconds:g}.\n")
+def conditions(options: argparse.Namespace, block: str) -> str:
+    """The sentence that ends a block."""
+    version, processor = output_of(options.program, "--version").split()[1], Path("/proc/cpuinfo").read_text()
+    machine = f"{len(os.sched_getaffinity(0))} {'virtual ' if 'hypervisor' in processor else ''}cores"
+    if clock := re.search(r"cpu MHz\s*: ([\d.]+)", processor):
+        machine += f" of {float(clock[1]) / 1000:.1f} GHz"
+    flags = "".join(f" --{name.replace('_', '-')} {getattr(options, name):g}" for name, default in DEFAULTS.items()
+                    if getattr(options, name) != default)
+    return f"Measured with version {version} on {machine}, by `tests/bench/run.sh --rows {block}{flags}`.\n"
 
 
 def page_of(options: argparse.Namespace, block: str) -> str | None:
-    """The file that receives a block, which is a realistic row's name or "" for the table of the small rows."""
+    """The file that receives a block."""
     if options.page:
         return str(options.page)
-    is_whole = options.scale == 1 and (block or set(ROWS) <= set(options.rows))
-    return PAGE if is_whole and not options.no_page else None
+    if options.no_page or options.scale != 1 or (block == "small" and not set(ROWS) <= set(options.rows)):
+        return None
+    return next((str(page) for page in (sizing.PERFORMANCE, sizing.CAPACITY)
+                 if markers(block)[0] in page.read_text(encoding="utf-8")), None)
 
 
-def publish(options: argparse.Namespace, text: str, block: str = "") -> None:
+def publish(options: argparse.Namespace, text: str, block: str) -> None:
+    text += "\n" + conditions(options, block)
     print(text, flush=True)
     if page := page_of(options, block):
         write_page(page, text, block)
-        if sizing.PERFORMANCE.samefile(page):
+        if sizing.PERFORMANCE.samefile(page) or sizing.CAPACITY.samefile(page):
             sizing.update_page()
-            try:
-                write_page(README, headline(sizing.PERFORMANCE))
-            except sizing.MissingFigure as missing:
-                print(f"README.md was not updated: {missing}", file=sys.stderr)
+            write_page(str(README), headline(sizing.PERFORMANCE))
 
 
-def run_realistic(options: argparse.Namespace, name: str, tokens: str) -> bool:
+def small_cases(options: argparse.Namespace) -> list[Case]:
+    return list(dict.fromkeys(case for name, row in ROWS.items() if name in options.rows
+                              for case in (row.case, row.baseline) if case))
+
+
+def small(stage: Stage) -> str:
+    rows = [row for name, row in ROWS.items() if name in stage.options.rows]
+    benchmark = Benchmark(stage.options, small_cases(stage.options), stage.tokens)
+    benchmark.run()
+    stage.turns += [turn for turns in benchmark.results.values() for turn in turns]
+    print(targets(rows, benchmark.results), end="", file=sys.stderr)
+    redis = output_of("redis-server", "--version").partition("v=")[2].split()[0]
+    return table(rows, benchmark.results) + f"\nThe baseline is Redis {redis}.\n"
+
+
+def run_block(options: argparse.Namespace, name: str, tokens: str) -> bool:
     """Returns whether the row and all its requests succeeded. The other rows run in either case."""
     begun = time.monotonic()
     try:
         with contextlib.ExitStack() as stack:
             stage = Stage(options, tokens, stack)
-            text = MEASUREMENTS[name](stage)
+            text = small(stage) if name == "small" else MEASUREMENTS[name](stage)
+            failed = failures(stage.turns)
+            publish(options, text + (f"\nFailures: {', '.join(failed)}.\n" if failed else ""), name)
     except Exception:
         traceback.print_exc()
         return False
-    failed = failures(stage.turns)
-    publish(options, text + (f"\nFailures: {', '.join(failed)}.\n" if failed else ""), name)
     print(f"{name}: {time.monotonic() - begun:.0f} s", file=sys.stderr)
-    return not failed
+    return not failed and "Failures: " not in text
 
 
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="tests/bench/run.sh", description=__doc__, allow_abbrev=False,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--rows", default=",".join(GROUPS),
-                        help="a comma-separated selection of rows and groups (both groups). "
+    parser.add_argument("--rows", default="manual",
+                        help="a comma-separated selection of rows and groups (manual). "
                              + "".join(f"The group {name}: {', '.join(rows)}. " for name, rows in GROUPS.items())
-                             + f"In no group: {', '.join(LONG)}")
-    parser.add_argument("--soak-minutes", type=float, default=30, help="the duration of the row soak (30)")
-    parser.add_argument("--scale", type=float, default=1,
-                        help="shrinks the sizes, rates and waits of the realistic rows, for a trial that does not "
+                             + f"In no group: {', '.join(LONG)}, market")
+    parser.add_argument("--soak-minutes", type=float, help="the duration of the row soak (30)")
+    parser.add_argument("--scale", type=float,
+                        help="shrinks the sizes, rates and waits of all but the small rows, for a trial that does not "
                              "change the manual (1)")
-    parser.add_argument("--seconds", type=float, default=3,
+    parser.add_argument("--seconds", type=float,
                         help="the duration of a turn (3); 1.5 times as long with 10,000 clients, and a quarter as long "
                              "with batches or one client")
-    parser.add_argument("--rounds", type=int, default=3, help="turns for each workload (3); the row disk has one")
+    parser.add_argument("--rounds", type=int, help="turns for each workload (1); the row disk has one")
     parser.add_argument("--patience", type=float, default=10,
                         help="seconds after which a missing response counts as a failure (10)")
     parser.add_argument("--program", help="measures this globalstate program, instead of building one")
@@ -210,6 +235,7 @@ def parse_options() -> argparse.Namespace:
     pages = parser.add_mutually_exclusive_group()
     pages.add_argument("--page", help="writes the table only to this file, even for a selection of rows")
     pages.add_argument("--no-page", action="store_true", help="writes no file")
+    parser.set_defaults(**DEFAULTS)
     options = parser.parse_args()
     options.rows = list(dict.fromkeys(row for name in options.rows.split(",") for row in GROUPS.get(name, [name])))
     for name in options.rows:
@@ -223,8 +249,9 @@ def parse_options() -> argparse.Namespace:
         if not os.access(getattr(options, name) or "", os.X_OK):
             parser.error(f"--{name} must name an executable file")
         setattr(options, name, os.path.abspath(getattr(options, name)))
+    options.blocks = list(dict.fromkeys("small" if name in ROWS else name for name in options.rows))
     try:
-        for block in {name if name in MEASUREMENTS else "" for name in options.rows}:
+        for block in options.blocks:
             if page := page_of(options, block):
                 split_page(page, block)
     except (OSError, ValueError) as error:
@@ -234,28 +261,23 @@ def parse_options() -> argparse.Namespace:
 
 def main() -> int:
     options = parse_options()
-    rows = [row for name, row in ROWS.items() if name in options.rows]
-    cases = list(dict.fromkeys(case for row in rows for case in (row.case, row.baseline) if case))
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     listeners = CLIENTS if "soak" in options.rows else 1000
-    clients = max([64, int(listeners * options.scale), *(case.clients for case in cases)])
+    clients = max([64, int(listeners * options.scale), *(case.clients for case in small_cases(options))])
     needed = clients + 500
     if files < needed:
         sys.exit(f"these rows need {needed} open files for each process, but the limit (ulimit -Hn) is {files}")
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
     with tempfile.TemporaryDirectory(prefix="gs-bench-") as directory:
-        is_for_manual = PAGE in (page_of(options, name if name in MEASUREMENTS else "") for name in options.rows)
+        is_for_manual = not options.page and any(page_of(options, block) for block in options.blocks)
         if is_for_manual and output_of("stat", "-f", "-c", "%T", directory) in ("tmpfs", "ramfs"):
             sys.exit(f"{tempfile.gettempdir()} is in memory, so writes would not be durable; set TMPDIR to a disk")
         tokens = os.path.join(directory, "tokens")
         write_tokens(tokens, clients)
-        succeeded = [run_realistic(options, name, tokens) for name in options.rows if name in MEASUREMENTS]
-        benchmark = Benchmark(options, cases, tokens)
-        benchmark.run()
-    if rows:
-        publish(options, table(rows, benchmark.results) + "\n" + conditions(options))
-        print(targets(rows, benchmark.results), end="", file=sys.stderr)
-    return 0 if all(succeeded) and not any(map(failures, benchmark.results.values())) else 1
+        failed = [block for block in options.blocks if not run_block(options, block, tokens)]
+    if failed:
+        print(f"rows with failures: {','.join(failed)}", file=sys.stderr)
+    return 1 if failed else 0
 
 
 if __name__ == "__main__":

@@ -98,7 +98,7 @@ def targets(rows: list[Row], results: Results) -> str:
 
 
 def markers(row: str = "") -> tuple[str, str]:
-    """The lines that surround a generated block. Each realistic row has a block of its own."""
+    """The lines that surround a generated block. The block of README.md belongs to no row."""
     command = "tests/bench/run.sh" + (f" --rows {row}" if row else "")
     return f"<!-- begin: {command} -->\n", f"<!-- end: {command} -->\n"
 

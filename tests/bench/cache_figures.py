@@ -1,6 +1,6 @@
 """What a node takes for state that it has no memory for: bytes an aggregate, and time a read, by cache level.
 
-usage: [chrt -r 1] cache_figures.py GLOBALSTATE [--aggregates N] [--reads N] [--scheduling shared|realtime]
+usage: [chrt -r 1] cache_figures.py GLOBALSTATE [--aggregates N] [--reads N] [--scheduling shared|realtime] [--no-writes]
 
 A region with a Redis of its own gets N aggregates of 20 fields, and is started again with as little room for them as
 can be set (GS_L1_BYTES). The bytes outside memory are what the process grows by from N/2 aggregates to N. One client
@@ -118,6 +118,7 @@ def main():
     parser.add_argument("--aggregates", type=int, default=80000)
     parser.add_argument("--reads", type=int, default=6000)
     parser.add_argument("--scheduling", choices=("shared", "realtime"), default="shared")
+    parser.add_argument("--no-writes", action="store_true")
     arguments = parser.parse_args()
     with Redis() as redis, Cluster(arguments.program, regions=(REGION,), REDIS_URL=redis.url,
                                    GS_L1_BYTES=str(ROOM), GS_SCHEDULING=arguments.scheduling) as cluster:
@@ -137,7 +138,8 @@ def main():
                     print(f"{what}: {level}: p50 {cuts[49]:.2f} ms, p99 {cuts[98]:.2f} ms, {len(took)} reads")
             node.extra["REDIS_URL"] = None
             restart(node, LEAST)
-        write_beside_readers(node, arguments.aggregates)
+        if not arguments.no_writes:
+            write_beside_readers(node, arguments.aggregates)
 
 
 if __name__ == "__main__":

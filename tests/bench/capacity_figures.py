@@ -24,18 +24,18 @@ def event(number):
             "ops": [{"op": "increment", "path": "/xp", "by": 5}, {"op": "set", "path": "/hp", "value": number % 97}]}
 
 
-def write(node, count, batch, keyed):
+def write(node, count, batch, keyed, writers):
     def writer(index):
         client = node.client()
-        for first in range(index * batch, count, WRITERS * batch):
+        for first in range(index * batch, count, writers * batch):
             body = event(first) if batch == 1 else {"events": [event(first + i) for i in range(batch)]}
             answer = client.call("POST", "/events", body, {"Idempotency-Key": str(uuid.uuid4())} if keyed else None)
             if answer.status != 201:
                 raise RuntimeError(answer)
         client.close()
 
-    with ThreadPoolExecutor(WRITERS) as pool:
-        list(pool.map(writer, range(WRITERS)))
+    with ThreadPoolExecutor(writers) as pool:
+        list(pool.map(writer, range(writers)))
 
 
 def disk_bytes(node, server, database):
@@ -44,7 +44,7 @@ def disk_bytes(node, server, database):
     return total + (int(server.query(f"SELECT pg_database_size('{database}')")[0][0]) if server else 0)
 
 
-def measure_disk(program, server, count, batch, keyed, packed):
+def measure_disk(program, server, count, batch, keyed, packed, writers=WRITERS):
     database = f"db{batch}{int(keyed)}{int(packed)}"
     with Cluster(program, regions=REGIONS[:1], start=False) as cluster:
         node = cluster[REGIONS[0]]
@@ -55,12 +55,13 @@ def measure_disk(program, server, count, batch, keyed, packed):
             node.start()
             if packed:
                 server.query("SELECT global_state.pack_events(true)", database)
-            write(node, events, batch, keyed)
+            write(node, events, batch, keyed, writers)
             node.call("GET", "/events/player/p0?limit=1")  # waits until the history is indexed
             node.stop()
             sizes.append(disk_bytes(node, server, database))
     print(f"{'PostgreSQL' if server else 'SQLite':10s} {'packed' if packed else '':6s} {batch:3d} events per request, "
-          f"{'with' if keyed else 'no':4s} Idempotency-Key: {(sizes[1] - sizes[0]) / count:5.0f} bytes per event")
+          f"{'with' if keyed else 'no':4s} Idempotency-Key, {writers} writers: "
+          f"{(sizes[1] - sizes[0]) / count:5.0f} bytes per event")
 
 
 def resident_bytes(node):
@@ -93,6 +94,7 @@ def main():
             for batch, keyed in ((1, False), (1, True), (100, False)):
                 count = arguments.events * (1 if batch == 1 else 5)
                 measure_disk(arguments.program, server, count, batch, keyed, packed)
+    measure_disk(arguments.program, None, arguments.events, 1, False, False, writers=1)
     measure_connections(arguments.program, arguments.connections)
 
 

@@ -51,23 +51,18 @@ def create_players(stage: Stage, node: Any, count: int) -> list[object]:
     (folder / "tokens").write_text("".join(token(name, "player", exp=int(time.time()) + 3600) + "\n" for name in names))
     (folder / "player").write_text(player_json(realistic.ITEMS))
     stage.load("http", node.http_port, "--fill", "--ids", folder / "ids", "--player", folder / "player", "--clients", 4)
-    return ["websocket", node.stream_port, "--ids", folder / "ids", "--tokens", folder / "tokens", "--clients", count]
+    return ["websocket", node.stream_port, "--ids", folder / "ids", "--tokens", folder / "tokens"]
 
 
-def regions(stage: Stage) -> str:
-    side, each = stage.node(regions=3, postgres=True), stage.scaled(200)
-    realistic.install_schema(side.node, schema=realistic.SCHEMA | {"access": {"read": ["id"]}})
-    call(side.node, "PUT", "/actions/purchase", PLAYER_ACTION)
-    side.wait_replicated()
-    sessions = [create_players(stage, node, each) for node in side.cluster]
-    stage.settle(side)
-    (idle,), meter, logged = stage.idle_meters(side), Meter(side.pids), side.wal_bytes()
+def play_in_regions(stage: Stage, side: Side, idle: Meter, sessions: list[list[object]], clients: int) -> list[str]:
+    """Returns the table's row for that many clients in each region."""
+    meter, logged = Meter(side.pids), side.wal_bytes()
     connected = threading.Barrier(len(sessions), meter.start, 120)
 
     def play(arguments: list[object]) -> Turn:
-        return stage.load(*arguments, "--listen", "--keyed", "--action", "--items", realistic.ITEMS, "--writes",
-                          WRITE_PERCENT, "--rate", max(20, each * REQUESTS_PER_CLIENT), "--seconds",
-                          max(1, 60 * stage.options.scale), before=connected.wait,
+        return stage.load(*arguments, "--clients", clients, "--listen", "--keyed", "--action", "--items",
+                          realistic.ITEMS, "--writes", WRITE_PERCENT, "--rate", max(20, clients * REQUESTS_PER_CLIENT),
+                          "--seconds", max(1, 60 * stage.options.scale), before=connected.wait,
                           niceness=os.getpriority(os.PRIO_PROCESS, side.pids[0]))
 
     with ThreadPoolExecutor(len(sessions)) as pool:
@@ -75,11 +70,24 @@ def regions(stage: Stage) -> str:
     stage.settle(side)
     meter.stop()
     requests, writes, rate = (sum(turn[name] for turn in turns) for name in ("requests", "writes", "perSecond"))
-    return markdown(["players", "requests", "p99 of the slowest region", "CPU per request",
+    write_rate = sum(turn["writes"] / turn["seconds"] for turn in turns)
+    return [f"{len(sessions) * clients:,}", f"{rate:,.0f}/s", f"{write_rate:,.0f}/s",
+            p99(max(turns, key=lambda turn: median([turn], "p99Ms"))),
+            f"{meter.per_write(idle, requests)['cpu']:,.0f} µs",
+            f"{divide(side.wal_bytes() - logged, writes) / 1000:.1f} KB"]
+
+
+def regions(stage: Stage) -> str:
+    side, each = stage.node(regions=3, postgres=True), stage.scaled(1000)
+    realistic.install_schema(side.node, schema=realistic.SCHEMA | {"access": {"read": ["id"]}})
+    call(side.node, "PUT", "/actions/purchase", PLAYER_ACTION)
+    side.wait_replicated()
+    sessions = [create_players(stage, node, each) for node in side.cluster]
+    stage.settle(side)
+    (idle,) = stage.idle_meters(side)
+    return markdown(["clients", "requests", "of which purchases", "p99 of the slowest region", "CPU per request",
                      "write-ahead log per purchase"],
-                    [f"{len(sessions) * each:,}", f"{rate:,.0f}/s", p99(max(turns, key=lambda t: median([t], "p99Ms"))),
-                     f"{meter.per_write(idle, requests)['cpu']:,.0f} µs",
-                     f"{divide(side.wal_bytes() - logged, writes) / 1000:.1f} KB"])
+                    *(play_in_regions(stage, side, idle, sessions, clients) for clients in (each // 2, each)))
 
 
 def open_accounts(stage: Stage, count: int) -> dict[Side, list[str]]:

@@ -1,4 +1,4 @@
-"""The rows that measure realistic players and the costs around them. Each returns its block of docs/performance.md.
+"""The rows that measure realistic players and the costs around them. Each returns a block of Markdown.
 
 README.md describes the method. sizing.py and `headline` read figures from these blocks by their labels.
 """
@@ -21,7 +21,6 @@ from benchmark_meters import resident_bytes, stolen_seconds, thread_us
 from benchmark_sides import NodeSide, RedisSide, wait_quiet
 from benchmark_table import Turn, divide, median, milliseconds, split_page
 from realistic_games import REDIS_PURCHASE_WITH_PLAYER, Game, Stage, player_json
-from sizing import cell
 from support.realistic import ITEMS, PRICE
 from support.redis import Redis
 from support.waits import wait_for
@@ -73,9 +72,7 @@ def cost(stage: Stage) -> str:
     rows = [[name, f"{one['cpu']:,.0f} µs", f"{one['busiest']:,.0f} µs",
              f"{one['memory'] / 1000:.1f} KB", milliseconds(one["p99"])] for name, one in costs.items()]
     for title, name, base in (("minimal ÷ Redis", "minimal", "Redis script"),
-                              ("action ÷ Redis", "action", "Redis script"),
-                              ("action ÷ minimal", "action", "minimal"),
-                              ("full size ÷ a tenth", "minimal", "minimal, a tenth of the size")):
+                              ("action ÷ Redis", "action", "Redis script")):
         rows.append([title, *(f"{divide(value, costs[base][key]):.2f}" for key, value in costs[name].items())])
     return (f"{players:,} players of {len(player_json(ITEMS)) / 1000:.1f} KB make {rate:,} purchases per second, "
             "and each has a listener.\n\n"
@@ -84,36 +81,21 @@ def cost(stage: Stage) -> str:
 
 def saturation(stage: Stage) -> str:
     players, clients = stage.scaled(1000), stage.scaled(64)
-    games = {"purchases, SQLite": Game(stage, stage.node(), players),
-             "purchases, PostgreSQL": Game(stage, stage.node(postgres=True), players),
-             "purchases, three regions": Game(stage, stage.node(regions=3), players),
-             "purchases, Redis": Game(stage, RedisSide(stage.stack), players)}
-    rows = []
+    games = {"SQLite": Game(stage, stage.node(), players),
+             "SQLite, minimal": Game(stage, stage.node(), players, minimal=True),
+             "PostgreSQL": Game(stage, stage.node(postgres=True), players),
+             "three regions": Game(stage, stage.node(regions=3), players),
+             "Redis": Game(stage, RedisSide(stage.stack), players),
+             "Redis, whole player": Game(stage, RedisSide(stage.stack), players, script=REDIS_PURCHASE_WITH_PLAYER)}
+    rates, costs = [], []
     for name, one in metered(stage, games, lambda _: ["--clients", clients]).items():
         turn = games[name].play("--clients", clients, "--seconds", stage.options.seconds)
         wait_quiet([games[name].side], 10 * stage.options.scale)
-        rows.append([name, f"{math.ceil(turn['perSecond']):,}/s", p99(turn), f"{one['cpu']:,.0f} µs",
-                     f"{one['busiest']:,.0f} µs"])
-    return markdown([f"{clients} clients, {players:,} players", "rate", "p99", "CPU per write", "busiest thread"],
-                    *rows)
-
-
-def responses(stage: Stage) -> str:
-    players, clients = stage.scaled(1000), stage.scaled(64)
-    games = {("without the state", "node"): Game(stage, stage.node(), players, minimal=True),
-             ("without the state", "Redis"): Game(stage, RedisSide(stage.stack), players),
-             ("with the whole player", "node"): Game(stage, stage.node(), players),
-             ("with the whole player", "Redis"): Game(stage, RedisSide(stage.stack), players,
-                                                      script=REDIS_PURCHASE_WITH_PLAYER)}
-    costs = metered(stage, {f"{response}, {server}": game for (response, server), game in games.items()},
-                    lambda _: ["--clients", clients])
-    rows = []
-    for response in ("without the state", "with the whole player"):
-        ours, theirs = costs[f"{response}, node"], costs[f"{response}, Redis"]
-        rows.append([response, f"{ours['cpu']:,.0f} µs", f"{ours['busiest']:,.0f} µs", f"{theirs['cpu']:,.0f} µs",
-                     f"{divide(ours['cpu'], theirs['cpu']):.2f}"])
-    return markdown([f"{clients} clients, {players:,} players", "CPU per write", "busiest thread",
-                     "CPU per write in Redis", "node ÷ Redis"], *rows)
+        rates.append([f"purchases, {name}", f"{math.ceil(turn['perSecond']):,}/s", p99(turn)])
+        costs.append([f"a purchase, {name}", f"{one['cpu']:,.0f} µs", f"{one['busiest']:,.0f} µs"])
+    return (markdown([f"a burst of {stage.options.seconds:g} s", "rate", "p99"], *rates) + "\n"
+            + markdown([f"{WRITES_PER_CHECKPOINT} purchases per checkpoint", "CPU per write", "busiest thread"],
+                       *costs))
 
 
 def soak(stage: Stage) -> str:
@@ -229,27 +211,29 @@ def keys(stage: Stage) -> str:
 
 def headline(page: Path) -> str:
     """The figures of the README, from the blocks of the page."""
-    clients, minutes, writes, reads, overall, worst, memory = (cell(page, "sessions", n) for n in range(1, 8))
-    rate, redis_rate = (cell(page, f"purchases, {name}", 1) for name in ("SQLite", "Redis"))
-    cpu, redis_cpu = (cell(page, f"purchases, {name}", 3) for name in ("SQLite", "Redis"))
-    failed = "".join(f"- Row `{row}`: {line}\n" for row in ("soak", "saturation", "cost")
-                     for line in split_page(str(page), row)[1].splitlines() if line.startswith("Failures: "))
-    return ("A player has about 7 KB of state, and a write is a purchase that changes three of its fields.\n"
-            f"- {clients:,.0f} clients, each listening to its own player, send about {round(writes, -2):,.0f} durable "
-            f"writes and {round(reads, -2):,.0f} reads per second.\n"
-            f"  Over {minutes:g} minutes, the p99 latency is {overall:,.1f} ms, and {worst:,.1f} ms in the worst "
-            f"minute. The node needs at most {memory:,.1f} KB for each client and its player.\n"
-            f"- In a short run, one node takes up to {rate:,.0f} purchases per second, {divide(rate, redis_rate):.2f} "
-            f"times as many as a Redis script, and uses {divide(cpu, redis_cpu):.2f} times the CPU time for each.\n"
-            "  The node returns the whole player, and the script three numbers.\n"
-            "- At 1,000 per second, a purchase that returns no state takes "
-            f"{cell(page, 'minimal ÷ Redis', 1):.2f} times the CPU time of that script, and has "
-            f"{cell(page, 'minimal ÷ Redis', 4):.2f} times its p99 latency.\n"
-            f"  As a Lua action, it takes {cell(page, 'action ÷ Redis', 1):.2f} times the CPU time, and has "
-            f"{cell(page, 'action ÷ Redis', 4):.2f} times the p99 latency.\n" + failed)
+    blocks = {row: split_page(str(page), row)[1] for row in ("regions", "soak", "saturation")}
+    tables = {row: [line[2:-2].split(" | ") for line in block.splitlines() if line.startswith("| ")][1:]
+              for row, block in blocks.items()}
+    rows = [["three regions on PostgreSQL (recommended)", f"{clients} sessions, 1 minute", requests, latency]
+            for clients, requests, _, latency, *_ in tables["regions"]]
+    _, clients, minutes, writes, reads, overall, worst, _ = tables["soak"][0]
+    rows.append(["one node on SQLite", f"{clients} sessions, {minutes} minutes",
+                 f"{writes} writes/s and {reads} reads/s", f"{overall}; {worst} in the worst minute"])
+    bursts = {label: figures for label, *figures in tables["saturation"]}
+    for name, title in (("SQLite", "one node on SQLite"), ("PostgreSQL", "one node on PostgreSQL"),
+                        ("Redis", "a Redis script, for comparison")):
+        rows.append([title, "a burst of purchases", *bursts[f"purchases, {name}"]])
+    failed = "".join(f"- Row `{row}`: {line}\n" for row, block in blocks.items()
+                     for line in block.splitlines() if line.startswith("Failures: "))
+    origins: dict[str, list[str]] = {}
+    for row, block in blocks.items():
+        origins.setdefault(block[block.index("Measured with "):].partition(", by ")[0], []).append(row)
+    return (markdown(["deployment", "load", "requests", "p99 latency"], *rows) + "\n"
+            + "".join(f"{origin}, by `tests/bench/run.sh --rows {','.join(names)}`.\n"
+                      for origin, names in origins.items()) + failed)
 
 
 Measurement = Callable[[Stage], str]
-REALISTIC: dict[str, Measurement] = {"cost": cost, "saturation": saturation, "responses": responses,
-                                     "hit-rate": hit_rate, "keys": keys, "reward": reward}
+REALISTIC: dict[str, Measurement] = {"saturation": saturation, "cost": cost, "hit-rate": hit_rate, "keys": keys,
+                                     "reward": reward}
 LONG: dict[str, Measurement] = {"soak": soak, "population": population}  # They run only if they are named.

@@ -1,6 +1,6 @@
 """Compares the processor time and the instructions of a write with one shard and with three.
 
-usage: shard_figures.py GLOBALSTATE LOAD [--rounds N] [--seconds N] [--no-instructions] [--write]
+usage: shard_figures.py GLOBALSTATE LOAD [--rounds N] [--seconds N] [--no-instructions]
 
 Processor time: the load generator writes through the router to one region on SQLite. The variants take turns, and the
 figures are medians of the rounds. The nodes' time and the router's time are reported separately. Writes that arrive
@@ -8,8 +8,6 @@ together share a commit, so the time of a write depends on the rate at its node.
 fixed rates that leave the machine some idle time. The last variant saturates it, for the router's time at full load.
 
 Instructions: callgrind counts a write with its own commit in one node, without the router. It needs valgrind.
-
---write puts the results into docs/performance.md, and updates the table in docs/capacity.md that depends on them.
 """
 import argparse
 import contextlib
@@ -19,8 +17,6 @@ import statistics
 import subprocess
 import time
 from typing import Any, Optional
-
-import sizing
 
 from support.cluster import wait_for
 from support.http_client import token
@@ -115,7 +111,6 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=4)
     parser.add_argument("--seconds", type=int, default=3)
     parser.add_argument("--no-instructions", action="store_true")
-    parser.add_argument("--write", action="store_true")
     options = parser.parse_args()
     text = compare_times(options)
     if not options.no_instructions:
@@ -123,9 +118,6 @@ def main() -> None:
         text += (f"\nA write with its own commit executes {none:,} instructions without shards, {one:,} with one shard"
                  f" and {three:,} with\nthree, a ratio of {three / one:.3f}.\n")
     print(text, end="")
-    if options.write:
-        sizing.PERFORMANCE.write_text(sizing.with_block(sizing.PERFORMANCE, "shard_figures.py", text), encoding="utf-8")
-        sizing.update_page()
 
 
 if __name__ == "__main__":

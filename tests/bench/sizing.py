@@ -82,7 +82,8 @@ def by_size(relative_size: float, tenth: float, whole: float) -> float:
 
 def sustained_writes(relative_size: float) -> float:
     """The writes per second of one machine. The CPU times include the checkpoints, and the measured rate does not."""
-    rate, cpu_us, thread_us = (cell(PERFORMANCE, "purchases, PostgreSQL", column) for column in (1, 3, 4))
+    rate = cell(PERFORMANCE, "purchases, PostgreSQL", 1)
+    cpu_us, thread_us = (cell(PERFORMANCE, "a purchase, PostgreSQL", column) for column in (1, 2))
     # A larger state adds its work to every write, whether or not writes share a commit.
     tenth_us, whole_us = (cell(PERFORMANCE, row, 1) for row in ("minimal, a tenth of the size", "default"))
     more_us = max(0, by_size(relative_size, tenth_us, whole_us) - whole_us)
@@ -104,12 +105,11 @@ def estimate(game: Game, players: int) -> dict[str, str]:
                         *(cell(PERFORMANCE, row, 3) for row in ("minimal, a tenth of the size", "minimal")))
     socket_kb = figure(PERFORMANCE, r"^\| 10,000 WebSocket clients \|[^|]* # KB")
     key_memory = min(KEYS_IN_MEMORY, daily_writes / shards) * figure(PERFORMANCE, r"key takes # bytes of memory")
-    memory = (players * 2 * cell(CAPACITY, "an aggregate evicted from the cache (twice as much if it has a "
-                                           "[home](homes.md))", 1)
+    memory = (players * 2 * cell(CAPACITY, "evicted, only in SQLite", 1)
               + online * 1000 * cached_kb + online / game.regions * 1000 * (socket_kb + game.state_kb))
     stored = (cell(CAPACITY, "one event per request, with `Idempotency-Key`", 2)
               + figure(CAPACITY, r"commit with no other takes about # bytes more"))
-    key = figure(CAPACITY, r"and # bytes of disk per key")
+    key = cell(CAPACITY, "in files", 3)
     player_disk = 1000 * relative_size * figure(PERFORMANCE, r"A new player takes # KB on disk")
     disk = daily_writes * (stored * game.retention_days + key) + players * player_disk
     with_3, with_16 = (cell(CAPACITY, "bytes sent to each peer for an event with its own commit", i) for i in (1, 2))
@@ -151,7 +151,7 @@ def current_page() -> str:
         block = report(Game(), PLAYERS)
     except MissingFigure as missing:
         print(f"the sizing table cannot be computed: {missing}", file=sys.stderr)
-        block = Game().describe() + "\nThe table needs the figures of `tests/bench/run.sh --rows realistic`.\n"
+        block = Game().describe() + "\nThe table needs the figures of `tests/bench/run.sh`.\n"
     return with_block(CAPACITY, "sizing.py", block)
 
 
@@ -183,7 +183,7 @@ def main() -> None:
         try:
             print(report(game, options.players), end="")
         except MissingFigure as missing:
-            sys.exit(f"{missing}; run tests/bench/run.sh --rows realistic")
+            sys.exit(f"{missing}; run tests/bench/run.sh")
     elif current_page() != CAPACITY.read_text(encoding="utf-8"):
         sys.exit("the sizing table in docs/capacity.md is out of date; run tests/bench/sizing.py --write")
 

@@ -19,7 +19,7 @@ from benchmark_rows import ROWS
 from benchmark_sides import RedisSide
 from benchmark_table import FAILURES, compare, markers, table
 
-BEGIN, END = markers()
+BEGIN, END = markers("small")
 PROGRAM, LOAD = map(os.path.abspath, sys.argv[1:3])
 
 
