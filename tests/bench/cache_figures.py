@@ -1,6 +1,7 @@
 """What a node takes for state that it has no memory for: bytes an aggregate, and time a read, by cache level.
 
-usage: [chrt -r 1] cache_figures.py GLOBALSTATE [--aggregates N] [--reads N] [--scheduling shared|realtime] [--no-writes]
+usage: [chrt -r 1] cache_figures.py GLOBALSTATE [--aggregates N] [--reads N] [--scheduling shared|realtime]
+                                    [--no-writes]
 
 A region with a Redis of its own gets N aggregates of 20 fields, and is started again with as little room for them as
 can be set (GS_L1_BYTES). The bytes outside memory are what the process grows by from N/2 aggregates to N. One client

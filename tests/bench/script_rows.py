@@ -138,7 +138,7 @@ def traffic(stage: Stage) -> str:
 
 
 def storage(stage: Stage) -> str:
-    output = script(stage, "capacity", "--events", max(200, stage.scaled(10_000)), "--connections", 1)
+    output = script(stage, "capacity", "--events", max(200, stage.scaled(20_000)), "--connections", 1)
     shapes = {"one event per request": " 1 events per request, no",
               "one event per request, with `Idempotency-Key`": " 1 events per request, with",
               "100 events per request": " 100 events per request, no"}
