@@ -1,6 +1,7 @@
 """Aggregates with one home: what a write costs at home and from afar, and what crowds do to each other.
 
 usage: home_figures.py GLOBALSTATE WAN_ROUTER [--delay MS] [--writes N] [--purchases N] [--trades N] [--clients N]
+                       [--no-batches]
 
 Three regions, `delay` ms apart one way, each in a network namespace of its own (as root). In turn:
   - writes from the region that is the home, and from another one that each takes a home over;
@@ -183,6 +184,7 @@ def main():
     for name, default in (("delay", 40), ("writes", 200), ("purchases", 1000), ("trades", 1000), ("clients", 16),
                           ("rounds", 10)):
         parser.add_argument("--" + name, type=int, default=default)
+    parser.add_argument("--no-batches", action="store_true")
     options = parser.parse_args()
     cluster = WanCluster(options.program, options.router, delay_ms=options.delay, GS_HTTP_THREADS="1024")
     try:
@@ -204,7 +206,8 @@ def main():
         print(json.dumps({"trades": measure_trades(cluster, options)}), flush=True)
         gold = count_gold(cluster)
         assert gold == (len(REGIONS) + 1) * PLAYERS * GOLD, f"{gold} gold"
-        print(json.dumps({"batches": measure_batches(cluster)}), flush=True)
+        if not options.no_batches:
+            print(json.dumps({"batches": measure_batches(cluster)}), flush=True)
         print(json.dumps({"a dead home is named": measure_dead(cluster)}), flush=True)
     finally:
         cluster.close()

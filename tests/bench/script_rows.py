@@ -53,7 +53,8 @@ def shards(stage: Stage) -> str:
 def latency(stage: Stage) -> str:
     count = stage.scaled(150)
     visible = script(stage, "visibility", "--router", router(stage), "--writes", count)
-    homes = script(stage, "home", router(stage), "--writes", count, "--purchases", count, "--trades", 6, "--rounds", 1)
+    homes = script(stage, "home", router(stage), "--writes", count, "--purchases", count, "--trades", 6, "--rounds", 1,
+                   "--no-batches")
     rows = [[f"replication, with a one-way delay of {delay} ms",
              *cells(visible, f" {delay} ms: visible after the ack p50 #, p99 #", "ms")] for delay in (0, 80)]
     for name, title in (("at home", "write in the home region"), ("from afar", "write that moves the home"),
