@@ -67,11 +67,14 @@ struct header {
     uint32_t count;
 };
 
+bool gs_sheet_is_comment(struct gs_slice cell) {
+    return cell.length >= 2 && (memcmp(cell.bytes, "# ", 2) == 0 || memcmp(cell.bytes, "//", 2) == 0);
+}
+
 /* Returns how many names the row would have as a header. A comment has none. */
 static uint32_t count_names(const struct gs_sheet_row *row) {
-    const struct gs_slice first = row->count > 0 ? row->cells[0].text : (struct gs_slice){0};
     uint32_t count = 0;
-    if (first.length >= 2 && (memcmp(first.bytes, "# ", 2) == 0 || memcmp(first.bytes, "//", 2) == 0)) {
+    if (row->count > 0 && gs_sheet_is_comment(row->cells[0].text)) {
         return 0;
     }
     for (uint32_t i = 0; i < row->count; i++) {
@@ -143,12 +146,44 @@ static void keep(struct gs_buffer *texts, const struct gs_sheet_row *row) {
     }
 }
 
+/* A line that was drawn with characters: "-----+------", "|:---|---:|". */
+static bool is_ruled(const struct gs_sheet_row *row) {
+    size_t length = 0;
+    for (uint32_t i = 0; i < row->count; i++) {
+        for (size_t k = 0; k < row->cells[i].text.length; k++) {
+            if (!gs_sheet_is_among(row->cells[i].text.bytes[k], "-=+:_| ")) {
+                return false;
+            }
+            length++;
+        }
+    }
+    return length >= 3;
+}
+
+static void note_loss(struct gs_sheet *sheet, uint64_t line) {
+    sheet->lost_line = sheet->lost_line > 0 ? sheet->lost_line : line;
+}
+
+/* A title is one cell, which no other separator would split. Without ids, the header is itself a guess, so there may be
+ * only one title, in the first column. `first` is the row's first cell. */
+static void see_above(struct gs_sheet *sheet, const struct gs_sheet_row *row, const char *first, uint32_t *titles) {
+    const uint32_t names =
+        row->count == 0 || is_ruled(row) || strncasecmp(first, "sep=", 4) == 0 ? 0 : count_names(row);
+    if (row->problem.code != 0 || names > 1 ||
+        (names == 1 && (sheet->width == 1 || (row->count == 1 && strpbrk(first, ",;\t|") != NULL) ||
+                        (sheet->lacks_ids && (first[0] == '\0' || ++*titles > 1))))) {
+        note_loss(sheet, row->line);
+    }
+}
+
 /* Goes to the row behind the header; the header is in `ret_row`. `above`: gets the row above it, or is NULL. */
 static int pass_header(struct gs_sheet *sheet, struct gs_sheet_row *ret_row, struct gs_buffer *above) {
+    uint32_t titles = 0;
     int got = start(sheet);
     while (got >= 0 && (got = gs_sheet_split(&sheet->splitter, ret_row)) == 1 && ret_row->line < sheet->header_line) {
         if (above != NULL) {
             keep(above, ret_row);
+            see_above(sheet, ret_row, above->failed == 0 ? (const char *)above->bytes : "", &titles);
         }
     }
     return got < 0 ? got : 0;
@@ -204,6 +239,9 @@ static int add_groups(struct gs_sheet *sheet, const struct gs_buffer *above) {
     }
     for (uint32_t i = 0; error == 0 && i < sheet->count && text < end; i++) {
         group = text[0] != '\0' ? text : group;
+        if (repeated[i] && text[0] == '\0' && group[0] != '\0' && sheet->lost_line + 1 == sheet->header_line) {
+            sheet->lost_line = 0; /* the row has merged cells, which become part of the names */
+        }
         text += strlen(text) + 1;
         if (repeated[i] && group[0] != '\0' && i != sheet->id) {
             error = set_name(&sheet->names[i], group, gs_slice_make(sheet->names[i], strlen(sheet->names[i])));
@@ -226,6 +264,7 @@ static int read_lower_header(struct gs_sheet *sheet, struct gs_buffer *above) {
             bool is_there = row.cells[i].kind != GS_SHEET_EMPTY;
             got = is_there && set_name(&sheet->names[i], "", row.cells[i].text) != 0 ? GS_ENOMEM : got;
         }
+        note_loss(sheet, sheet->header_line);
         sheet->header_line = row.line;
     }
     return got < 0 ? got : add_groups(sheet, above);
@@ -270,6 +309,7 @@ static int find_header(struct gs_sheet *sheet, const struct gs_sheet_options *op
     }
     sheet->separator = separator;
     sheet->header_line = best.line;
+    sheet->width = best.count;
     if (best.line > 0) {
         struct gs_sheet_row row;
         struct gs_buffer above = {0};
@@ -396,20 +436,6 @@ uint64_t gs_sheet_position(const struct gs_sheet *sheet) {
     return sheet->text.offset;
 }
 
-/* A line that was drawn with characters: "-----+------", "|:---|---:|". */
-static bool is_ruled(const struct gs_sheet_row *row) {
-    size_t length = 0;
-    for (uint32_t i = 0; i < row->count; i++) {
-        for (size_t k = 0; k < row->cells[i].text.length; k++) {
-            if (!gs_sheet_is_among(row->cells[i].text.bytes[k], "-=+:_| ")) {
-                return false;
-            }
-            length++;
-        }
-    }
-    return length >= 3;
-}
-
 /* What a row with the names of columns is. */
 enum header_again { NO_HEADER, SAME_HEADER, OTHER_HEADER };
 
@@ -447,6 +473,11 @@ static bool is_passed(struct gs_sheet *sheet, struct gs_sheet_row *row) {
                        "is the header of another table, which is not imported; save that table as a separate file");
         return false;
     }
+    bool has_stroke = false; /* "-,-,-" is more probably a row of placeholders than a divider */
+    for (uint32_t i = 0; i < row->count && !has_stroke; i++) {
+        has_stroke = row->cells[i].text.length >= 3;
+    }
+    note_loss(sheet, !has_stroke && is_ruled(row) ? row->line : 0);
     return row->count == 0 || header == SAME_HEADER || is_ruled(row);
 }
 

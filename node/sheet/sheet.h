@@ -25,6 +25,7 @@ struct gs_sheet {
     bool lacks_ids;       /* The options name no id column. */
     char separator;       /* The CSV separator. */
     uint64_t header_line; /* The line of the CSV header, or of its lower row if it has two. */
+    uint64_t lost_line;   /* The first skipped line that may be data, unlike a title, comment or divider; or 0. */
     const char *empty;    /* A word that stands for an empty cell, or NULL; borrowed. */
     bool is_over;         /* Reading has ended because a second table begins in the file. */
     char **names;         /* The owned column names, "" if unnamed. For JSON, these are the names read so far. */
@@ -51,6 +52,8 @@ void gs_sheet_close(struct gs_sheet *sheet);
 int gs_sheet_next(struct gs_sheet *sheet, struct gs_sheet_row *ret_row);
 /* Restarts reading at the sheet's first row. */
 int gs_sheet_rewind(struct gs_sheet *sheet);
+/* True if a row that begins with this cell is a comment. Only those above the header are skipped. */
+bool gs_sheet_is_comment(struct gs_slice cell);
 /* Bytes of the file that were read, for a progress bar. */
 uint64_t gs_sheet_position(const struct gs_sheet *sheet);
 

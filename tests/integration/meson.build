@@ -109,6 +109,7 @@ process_tests = [
   ['volatile', files('types/test_volatile.py'), [], 180],
   ['action_sandbox', files('actions/test_sandbox.py'), [], 240],
   ['revisions', files('actions/test_revisions.py'), ['Deployments', 'Sweeps', 'Regions', 'Shards'], 300],
+  ['table_files', files('actions/test_table_files.py'), [], 240],
   ['data_tables', files('actions/test_data.py'), [], 240],
   ['action_keys', files('actions/test_keys.py'), [], 240],
   ['action_tables', files('actions/test_tables.py'), [], 240],

@@ -94,6 +94,51 @@ static enum gs_data_use classify_token(struct code *code, size_t i) {
     return is(code, i, "[") && is_context(code, i - 1) ? GS_DATA_MAYBE_USED : GS_DATA_UNUSED;
 }
 
+/* True if the subscript that begins at `index` is a length, a random number or the variable of a numeric loop. */
+static bool is_position(struct code *code, size_t index) {
+    bool found = is(code, index, "#") || is(code, index + 2, "random");
+    code->searches++;
+    for (size_t i = 0; i < index && !found && code->searches <= SEARCHES_MAX; i++) {
+        found = is_named(code, i, at(code, index).text) && is(code, i + 1, "=") &&
+                (is(code, i - 1, "for") || is(code, i + 4, "random"));
+    }
+    return found;
+}
+
+/* Classifies the use of the ids of a table, which is the value of the tokens `first` to `last`. */
+static enum gs_data_use classify_ids(struct code *code, size_t first, size_t last) {
+    if (is(code, last + 1, "[") || is(code, last + 1, ".")) {
+        return is(code, last + 1, "[") && is_position(code, last + 2) ? GS_DATA_UNUSED : GS_DATA_USED;
+    }
+    if (is(code, first - 1, "#") || is(code, first - 2, "ipairs") ||
+        (is(code, first - 2, "pairs") && is(code, first - 6, "_"))) {
+        return GS_DATA_UNUSED;
+    }
+    if (first == last || !is(code, first - 1, "=") || ++code->searches > SEARCHES_MAX) {
+        return GS_DATA_MAYBE_USED;
+    }
+    enum gs_data_use use = is(code, first - 3, "local") ? GS_DATA_UNUSED : GS_DATA_MAYBE_USED;
+    for (size_t i = last + 1; i < code->count; i++) {
+        if (is_named(code, i, at(code, first - 2).text) && !is(code, i - 1, ".")) {
+            const enum gs_data_use found = classify_ids(code, i, i);
+            use = found > use ? found : use;
+        }
+    }
+    return use;
+}
+
+/* Narrows the use of any table, at the token `i` after the context, to the search's question. */
+static enum gs_data_use narrow(struct code *code, size_t i, const struct gs_data_search *search) {
+    const size_t name = is(code, i + 2, "(") ? i + 3 : i + 2;
+    const size_t last = name == i + 2 ? name : is(code, name + 1, ".") ? name + 3 : name + 1;
+    const struct gs_slice text = is(code, name + 1, "..") ? (struct gs_slice){0} : gs_token_plain_text(at(code, name));
+    const bool is_list = search->question == GS_DATA_IDS && last > name && is(code, last, ",");
+    if (is_list || !gs_slice_is(text, search->table)) {
+        return is_list || text.length > 0 ? GS_DATA_UNUSED : GS_DATA_MAYBE_USED;
+    }
+    return search->question == GS_DATA_IDS ? classify_ids(code, i - 1, last) : GS_DATA_USED;
+}
+
 /* The first argument of `require`, or of another function of the context, is no table's name. */
 static bool names_table(const struct code *code, size_t i, const char *table) {
     const bool is_other_name =
@@ -114,8 +159,8 @@ static void find_parameters(struct code *code) {
     }
 }
 
-/* Raises `*use` to that of `source`, and sets `*is_mentioned` if the source names `table`. */
-static void scan(struct gs_slice source, const char *table, bool defines_data, enum gs_data_use *use,
+/* Raises `*use` to that of `source`, and sets `*is_mentioned` if the source names the table. */
+static void scan(struct gs_slice source, const struct gs_data_search *search, bool defines_data, enum gs_data_use *use,
                  bool *is_mentioned) {
     struct gs_buffer tokens = {0};
     for (struct gs_token token = {0}; (token = gs_token_next(source, token)).kind != GS_TOKEN_END;) {
@@ -127,9 +172,11 @@ static void scan(struct gs_slice source, const char *table, bool defines_data, e
     find_parameters(&code);
     *use = tokens.failed != 0 ? GS_DATA_USED : *use;
     for (size_t i = 0; i < code.count && *use != GS_DATA_USED; i++) {
-        const enum gs_data_use found = classify_token(&code, i);
+        enum gs_data_use found = classify_token(&code, i);
+        found = found == GS_DATA_USED && search->question != GS_DATA_ANY_TABLE ? narrow(&code, i, search) : found;
+        *is_mentioned |= found != GS_DATA_UNUSED && search->question == GS_DATA_IDS && is(&code, i + 2, "(");
         *use = found > *use ? found : *use;
-        *is_mentioned = *is_mentioned || names_table(&code, i, table);
+        *is_mentioned = *is_mentioned || names_table(&code, i, search->table);
     }
     gs_buffer_close(&tokens);
 }
@@ -183,7 +230,7 @@ enum gs_data_use gs_data_use_find(struct gs_data_search *search, struct gs_slice
         }
         defines_data = library->defines_data;
     }
-    scan(gs_map_text(action, "source"), search->table, defines_data, &use, &is_mentioned);
+    scan(gs_map_text(action, "source"), search, defines_data, &use, &is_mentioned);
     for (struct gs_items lib = gs_items_of(gs_map_get(action, "lib")); use != GS_DATA_USED && gs_items_next(&lib);) {
         struct gs_data_library *library = get_library(search, gs_item_text(lib.value));
         if (library == NULL) {
@@ -193,7 +240,7 @@ enum gs_data_use gs_data_use_find(struct gs_data_search *search, struct gs_slice
         if (!finding->is_known) {
             finding->is_known = true;
             finding->is_mentioned = search->table == NULL;
-            scan(library->source, search->table, defines_data, &finding->use, &finding->is_mentioned);
+            scan(library->source, search, defines_data, &finding->use, &finding->is_mentioned);
         }
         use = finding->use > use ? finding->use : use;
         is_mentioned = is_mentioned || finding->is_mentioned;

@@ -11,9 +11,17 @@ enum gs_data_use {
     GS_DATA_USED
 };
 
-/* A search through several actions, which reads each library once. Set `table`, zero the rest, and close the arena. */
+enum gs_data_question {
+    GS_DATA_ANY_TABLE,  /* If `table` is set, GS_DATA_MAYBE_USED requires that the code has it as a string. */
+    GS_DATA_THIS_TABLE, /* In addition, GS_DATA_USED requires a call with that string. */
+    GS_DATA_IDS         /* GS_DATA_USED means a lookup by id in `table`, and GS_DATA_MAYBE_USED that one is possible. */
+};
+
+/* A search through several actions, which reads each library once. Set `question` and `table`, zero the rest, and close
+ * the arena. */
 struct gs_data_search {
-    const char *table; /* if not NULL, GS_DATA_MAYBE_USED requires that the code also has this name as a string */
+    enum gs_data_question question;
+    const char *table;
     struct gs_arena arena;
     struct gs_data_library *libraries;
 };

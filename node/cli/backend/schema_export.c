@@ -7,6 +7,7 @@
 #include "node/cli/files.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -188,6 +189,9 @@ static int write_table(struct writer *writer, const struct gs_schema_folder *bef
     struct gs_buffer texts[2] = {0};
     char path[PATH_MAX];
     int error = gs_schema_folder_path(writer->directory, GS_FILE_TABLE, name, ".csv", path, writer->problem);
+    if (old != NULL && old->path != NULL && strcmp(strrchr(old->path, '.'), ".json") != 0) {
+        (void)snprintf(path, sizeof path, "%s", old->path); /* it may end with .CSV */
+    }
     if (error == 0 && gs_schema_table_write_json(table->image, &texts[0]) != 0) {
         error = gs_problem_set(writer->problem, GS_EFORMAT, NULL, "the table %s cannot be read", table->name);
     }

@@ -32,9 +32,10 @@ static const struct {
 
 /* The files NAME.json and NAME.lua of one directory. */
 struct entry {
-    struct gs_slice name;    /* followed by a NUL */
-    bool has_json, has_lua;  /* a table has NAME.csv in place of NAME.lua */
-    bool is_needed, is_used; /* a library: by the current action, and by any action */
+    struct gs_slice name;          /* followed by a NUL */
+    bool has_json, has_lua;        /* a table has NAME.csv in place of NAME.lua */
+    char other_csv[sizeof ".CSV"]; /* the suffix of a table's file if it has capital letters, or "" */
+    bool is_needed, is_used;       /* a library: by the current action, and by any action */
     /* A library is read once. These are its source as a canonical string, and what it requires, once it has been read
      * without an error. */
     struct gs_slice source;
@@ -122,7 +123,20 @@ static struct entry *find_entry(const struct listing *listing, struct gs_slice n
     return NULL;
 }
 
-static int add_entry(struct listing *listing, const char *file, struct gs_arena *arena) {
+static const char *table_suffix(const struct entry *entry) {
+    return entry->has_json ? ".json" : entry->has_lua ? ".csv" : entry->other_csv;
+}
+
+static int skip_other_csv(struct reader *reader, const struct entry *entry) {
+    return entry->other_csv[0] == '\0'
+               ? 0
+               : gs_schema_folder_say(reader->folder, &reader->misplaced_data,
+                                      "data/%s%s is not stored, because its name does not end with .csv or .json",
+                                      (const char *)entry->name.bytes, entry->other_csv);
+}
+
+static int add_entry(struct reader *reader, struct listing *listing, const char *file) {
+    struct gs_arena *arena = &reader->folder->arena;
     const char *suffix = strrchr(file, '.');
     const struct gs_slice name = gs_slice_make(file, (size_t)(suffix - file));
     struct entry *entry = find_entry(listing, name);
@@ -134,6 +148,11 @@ static int add_entry(struct listing *listing, const char *file, struct gs_arena 
         }
         entry = &listing->entries[listing->count++];
         *entry = (struct entry){.name = gs_characters_of(copy)};
+    }
+    if (strpbrk(suffix, "CSV") != NULL) {
+        const int error = skip_other_csv(reader, entry);
+        (void)snprintf(entry->other_csv, sizeof entry->other_csv, "%s", suffix);
+        return error;
     }
     *(strcmp(suffix, ".json") == 0 ? &entry->has_json : &entry->has_lua) = true;
     return 0;
@@ -173,7 +192,7 @@ static int add_file(void *context, const struct gs_walked_file *file) {
             reader->has_too_much_data = true;
             return 0;
         }
-        return listing->count < GS_SCHEMA_FILES_MAX ? add_entry(listing, file->name, &folder->arena) : GS_ETOOBIG;
+        return listing->count < GS_SCHEMA_FILES_MAX ? add_entry(reader, listing, file->name) : GS_ETOOBIG;
     case GS_ROLE_MISPLACED:
         return gs_schema_folder_say(folder, file->kind == GS_FILE_TABLE ? &reader->misplaced_data : &folder->warnings,
                                     "%s is not stored, because %s", file->relative, file->reason);
@@ -475,6 +494,25 @@ static int read_entry(struct reader *reader, enum gs_file_kind kind, const struc
     return error;
 }
 
+/* Returns the strongest use of `table`, or of any table, by the folder's actions and those that stay in `stored`. */
+static enum gs_data_use find_data_use(const struct gs_schema_folder *folder, bool includes_stored,
+                                      enum gs_data_question question, const char *table) {
+    enum gs_data_use use = GS_DATA_UNUSED;
+    struct gs_data_search search = {.question = question, .table = table};
+    for (uint32_t i = 0; i <= (includes_stored && !folder->prunes ? folder->shard_count : 0); i++) {
+        const struct gs_schema_folder *each = i == 0 ? folder : &folder->shards[i - 1];
+        for (uint32_t j = 0; j < each->count && use != GS_DATA_USED; j++) {
+            const struct gs_schema_file *file = &each->files[j];
+            if (file->kind == GS_FILE_ACTION && (i == 0 || gs_schema_folder_find(folder, file) == NULL)) {
+                const enum gs_data_use found = gs_data_use_find(&search, file->definition);
+                use = found > use ? found : use;
+            }
+        }
+    }
+    gs_arena_close(&search.arena);
+    return use;
+}
+
 static int ignore_data(struct gs_schema_folder *folder, const struct entry *entry) {
     const char *name = (const char *)entry->name.bytes;
     const int error = entry->has_lua ? gs_schema_folder_say(folder, &folder->ignored, "data/%s.csv", name) : 0;
@@ -487,7 +525,7 @@ static int read_table(struct reader *reader, const struct entry *entry, bool is_
     struct gs_schema_folder *folder = reader->folder;
     struct gs_problem *problem = &reader->problem;
     struct gs_schema_table table = {.name = (const char *)entry->name.bytes};
-    const char *suffix = entry->has_json ? ".json" : ".csv";
+    const char *suffix = table_suffix(entry);
     char path[PATH_MAX];
     int error = gs_schema_folder_path(reader->directory, GS_FILE_TABLE, entry->name, suffix, path, problem);
     if (error == 0 && entry->has_json && entry->has_lua) {
@@ -507,25 +545,16 @@ static int read_table(struct reader *reader, const struct entry *entry, bool is_
         return GS_ENOMEM;
     }
     folder->tables[folder->table_count - 1] = table;
-    return 0;
-}
-
-/* Returns the strongest use of `table`, or of any table, by the folder's actions and those that stay in `stored`. */
-static enum gs_data_use find_data_use(const struct gs_schema_folder *folder, bool includes_stored, const char *table) {
-    enum gs_data_use use = GS_DATA_UNUSED;
-    struct gs_data_search search = {.table = table};
-    for (uint32_t i = 0; i <= (includes_stored && !folder->prunes ? folder->shard_count : 0); i++) {
-        const struct gs_schema_folder *each = i == 0 ? folder : &folder->shards[i - 1];
-        for (uint32_t j = 0; j < each->count && use != GS_DATA_USED; j++) {
-            const struct gs_schema_file *file = &each->files[j];
-            if (file->kind == GS_FILE_ACTION && (i == 0 || gs_schema_folder_find(folder, file) == NULL)) {
-                const enum gs_data_use found = gs_data_use_find(&search, file->definition);
-                use = found > use ? found : use;
-            }
-        }
+    const enum gs_data_use use =
+        table.key.line > 0 ? find_data_use(folder, true, GS_DATA_IDS, table.name) : GS_DATA_UNUSED;
+    if (use == GS_DATA_UNUSED || (use == GS_DATA_MAYBE_USED && !table.key.is_evident)) {
+        return 0;
     }
-    gs_arena_close(&search.arena);
-    return use;
+    return gs_schema_folder_say(folder, &folder->traps,
+                                "%s:%llu: the ids are the positions of the rows, and differ from column \"%.*s\"; name "
+                                "it id if it is the key, or else add a column id, or read ctx.data(\"%s\", \"*\")",
+                                path, (unsigned long long)table.key.line, (int)table.key.name.length,
+                                (const char *)table.key.name.bytes, table.name);
 }
 
 static bool is_stored_table(const struct gs_schema_folder *folder, const char *name) {
@@ -542,7 +571,7 @@ enum choice { UNLISTED, INCLUDED, EXCLUDED };
 static enum choice find_choice(struct gs_slice lines, const struct entry *entry) {
     enum choice choice = UNLISTED;
     char file[NAME_MAX + 1];
-    (void)snprintf(file, sizeof file, "%s%s", (const char *)entry->name.bytes, entry->has_json ? ".json" : ".csv");
+    (void)snprintf(file, sizeof file, "%s%s", (const char *)entry->name.bytes, table_suffix(entry));
     for (size_t start = 0, end = 0; lines.length > 0 && end <= lines.length; end++) {
         if (end == lines.length || isspace(lines.bytes[end])) {
             char line[NAME_MAX + 2];
@@ -562,13 +591,22 @@ static int read_data_file(struct reader *reader, const struct entry *entry, enum
                           size_t *total_bytes) {
     struct gs_schema_folder *folder = reader->folder;
     const char *name = (const char *)entry->name.bytes;
+    /* Release 0.6 skips NAME.CSV, so that file is a table only if an action would lack it. */
+    if (!entry->has_json && !entry->has_lua) {
+        return choice != EXCLUDED && find_data_use(folder, true, GS_DATA_THIS_TABLE, name) != GS_DATA_UNUSED
+                   ? read_table(reader, entry, true, total_bytes)
+                   : skip_other_csv(reader, entry);
+    }
+    if (skip_other_csv(reader, entry) != 0) {
+        return GS_ENOMEM;
+    }
     if (choice == EXCLUDED) {
         return ignore_data(folder, entry);
     }
     if (choice == INCLUDED || use == GS_DATA_USED || is_stored_table(folder, name)) {
         return read_table(reader, entry, choice == INCLUDED || folder->reads_tables, total_bytes);
     }
-    if (use == GS_DATA_UNUSED || find_data_use(folder, true, name) == GS_DATA_UNUSED) {
+    if (use == GS_DATA_UNUSED || find_data_use(folder, true, GS_DATA_ANY_TABLE, name) == GS_DATA_UNUSED) {
         folder->skips_data = true;
         return ignore_data(folder, entry);
     }
@@ -587,8 +625,9 @@ static int read_data(struct reader *reader, struct gs_problem *problem) {
     struct gs_buffer lines = {0};
     char path[PATH_MAX];
     size_t total_bytes = 0;
-    folder->reads_tables = find_data_use(folder, false, NULL) == GS_DATA_USED;
-    const enum gs_data_use use = folder->count == 0 ? GS_DATA_USED : find_data_use(folder, true, NULL);
+    folder->reads_tables = find_data_use(folder, false, GS_DATA_ANY_TABLE, NULL) == GS_DATA_USED;
+    const enum gs_data_use use =
+        folder->count == 0 ? GS_DATA_USED : find_data_use(folder, true, GS_DATA_ANY_TABLE, NULL);
     int error = gs_schema_folder_table_list(reader->directory, path, &lines, problem);
     for (uint32_t i = 0; i < listing->count && error == 0; i++) {
         const struct entry *entry = &listing->entries[i];

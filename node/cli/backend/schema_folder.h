@@ -47,6 +47,11 @@ struct gs_schema_table {
     const uint64_t *lines;   /* the same, for the line of each row */
     bool is_numbered;        /* the file has no ids, so the rows have their positions as ids */
     bool drops_suffix;       /* a column's name has lost a suffix that release 0.5 took for a part of it */
+    struct gs_schema_key {
+        struct gs_slice name; /* of a column that code may take for the ids */
+        uint64_t line;        /* where it first differs from them; 0 if there is no such column */
+        bool is_evident;      /* its name says that it is the key */
+    } key;
 };
 
 struct gs_schema_messages {

@@ -22,8 +22,11 @@
 
 enum { SHOWN_ROWS_MAX = 10, SHOWN_BYTES_MAX = 200 /* of a row's differences */ };
 
+#define TEXT_REMEDY "; correct the cell, or end the column's name with :text"
+
 struct column {
     uint32_t number;     /* in the sheet */
+    bool has_suffix;     /* the name in the header ends with a type */
     struct gs_path path; /* in a row */
     struct gs_table_doubts *doubts;
 };
@@ -48,6 +51,8 @@ struct table_reader {
     size_t bytes, bytes_max; /* the image has at least `bytes` for the rows so far */
     bool has_ids, has_text_ids, needs_integer_ids;
     struct gs_buffer json, row, rows, lines, header;
+    struct gs_sheet_example stray; /* the first cell of a total or a comment that became a numbered row */
+    struct gs_sheet_locale locale;
     uint64_t line; /* of the problem, or 0 */
     struct gs_problem problem;
 };
@@ -115,7 +120,7 @@ static bool needs_suffix(const struct table_reader *reader, uint32_t number, str
 }
 
 /* A folder has no options, so the header declares the types. Returns the column's name without its suffix. */
-static struct gs_slice declare(struct table_reader *reader, uint32_t number) {
+static struct gs_slice declare(struct table_reader *reader, uint32_t number, bool *has_suffix) {
     static const struct {
         const char *text;
         enum gs_sheet_kind kind;
@@ -127,8 +132,8 @@ static struct gs_slice declare(struct table_reader *reader, uint32_t number) {
     const struct gs_slice name = gs_characters_of(reader->sheet.names[number]);
     for (size_t i = 0; !reader->sheet.is_json && i < sizeof suffixes / sizeof *suffixes; i++) {
         struct gs_slice stem = name;
-        if (strip_suffix(&stem, suffixes[i].text) &&
-            !(suffixes[i].is_new && needs_suffix(reader, number, name, stem))) {
+        *has_suffix |= strip_suffix(&stem, suffixes[i].text);
+        if (stem.length < name.length && !(suffixes[i].is_new && needs_suffix(reader, number, name, stem))) {
             reader->drops_suffix |= suffixes[i].is_new;
             column->kind = suffixes[i].kind;
             column->is_literal = column->kind == GS_SHEET_TEXT;
@@ -140,7 +145,7 @@ static struct gs_slice declare(struct table_reader *reader, uint32_t number) {
 }
 
 static int add_column(struct table_reader *reader, uint32_t number) {
-    const struct gs_slice name = declare(reader, number);
+    const struct gs_slice name = declare(reader, number, &reader->columns[reader->column_count].has_suffix);
     struct gs_buffer text = {0};
     struct gs_buffer pointer = {0};
     gs_buffer_append(&text, name.bytes, name.length);
@@ -187,6 +192,7 @@ static void settle_points(struct table_reader *reader) {
     for (uint32_t i = 0; i < reader->fields.count; i++) {
         gs_sheet_column_infer_locale(&reader->fields.fields[i].column, &locale);
     }
+    reader->locale = locale;
     for (uint32_t i = 0; !locale.has_mark[1] && !locale.shows_mark[1] && i < reader->fields.count; i++) {
         struct gs_sheet_column *column = &reader->fields.fields[i].column;
         const int signs = (column->kind == GS_SHEET_NUMBER) + locale.has_mark[0];
@@ -277,6 +283,15 @@ static int write_json(struct table_reader *reader, const struct gs_sheet_row *ro
     struct gs_path open = {0};
     out->length = 0;
     if (reader->sheet.lacks_ids) {
+        uint32_t first = 0;
+        while (first + 1 < row->count && row->cells[first].kind == GS_SHEET_EMPTY) {
+            first++;
+        }
+        const struct gs_sheet_cell *cell = &row->cells[first];
+        if (cell->kind == GS_SHEET_TYPED && !reader->fields.fields[first].column.is_literal &&
+            (gs_sheet_id_is_total(cell->text) || gs_sheet_is_comment(cell->text))) {
+            gs_sheet_example_note(&reader->stray, cell, row->line);
+        }
         gs_buffer_printf(out, "{\"id\":%u", (unsigned)reader->row_count + 1);
     } else {
         const struct gs_slice id = gs_sheet_id(&row->cells[reader->sheet.id]);
@@ -292,8 +307,11 @@ static int write_json(struct table_reader *reader, const struct gs_sheet_row *ro
         enter(&open, &each->path, out);
         const size_t start = out->length;
         if (gs_sheet_column_write(column, &row->cells[each->number], out, &cause) != 0) {
-            return gs_problem_set(&reader->problem, GS_EINVAL, "", "column \"%s\": %s",
-                                  reader->sheet.names[each->number], cause.detail);
+            static const struct gs_sheet_column text = {.kind = GS_SHEET_TEXT, .is_literal = true};
+            const bool may_be_text = column->is_guessed && strstr(cause.detail, "(--") == NULL &&
+                                     gs_sheet_column_write(&text, &row->cells[each->number], out, NULL) == 0;
+            return gs_problem_set(&reader->problem, GS_EINVAL, "", "column \"%s\": %s%s",
+                                  reader->sheet.names[each->number], cause.detail, may_be_text ? TEXT_REMEDY : "");
         }
         const bool forbids_text =
             !column->is_guessed && (column->kind == GS_SHEET_SWITCH || column->kind == GS_SHEET_INTEGER);
@@ -429,15 +447,37 @@ static int add_locations(const struct table_reader *reader, const char *path, st
     return table->path == NULL || (table->lines == NULL && reader->row_count > 0) ? GS_ENOMEM : reader->lines.failed;
 }
 
+/* Names only the types that resolve the decimal mark of the column that failed, which was decided last. */
+static const char *find_decimal_remedy(const struct table_reader *reader) {
+    struct gs_sheet_column column = {0};
+    for (uint32_t i = 0; i < reader->fields.count; i++) {
+        column = reader->fields.fields[i].column.mark != 0 ? reader->fields.fields[i].column : column;
+    }
+    const bool is_open = column.is_guessed && column.odd.line + column.marks[0].line + column.marks[1].line == 0 &&
+                         !(column.has_whole[0] && column.has_whole[1]);
+    const bool may_be_fraction = is_open && strchr(column.any_mark.text, '.') != NULL &&
+                                 reader->sheet.separator != ';' && !reader->locale.has_mark[1];
+    column.kind = GS_SHEET_INTEGER;
+    if (is_open && column.exact == 0 && gs_sheet_column_decide(&column, reader->locale, NULL) == 0) {
+        return may_be_fraction ? "; end the column's name with :number for decimals, or :integer for thousands"
+                               : "; end the column's name with :integer for thousands, or write a fourth decimal";
+    }
+    return may_be_fraction            ? "; end the column's name with :number for decimals, or remove the separators"
+           : column.marks[0].line > 0 ? "; use one decimal mark"
+                                      : "; remove the separators of thousands, or write a fourth decimal";
+}
+
 /* The importer's remedies name its options, which `schema apply` does not have. */
-static const char *find_remedy(const char *options) {
-    static const char *const remedies[][2] = {
+static const char *find_remedy(const struct table_reader *reader, const char *options) {
+    const char *const remedies[][2] = {
         {"--id", ""},
         {"--column", "; rename one"},
-        {"--trust-ids", "; correct the id, or name the column id:text"},
+        {"--dialect", ""},
+        {"--encoding", "; save the file as UTF-8"},
+        {"--trust-ids", reader->sheet.is_json ? "; correct the id, or write it as a string"
+                                              : "; correct the id, or name the column id:text"},
         {"--dates", "; write dates as 2026-01-31, or end the column's name with :text"},
-        {"--decimal",
-         "; end the column's name with :json if points mark decimals, or remove the separators of thousands"},
+        {"--decimal", find_decimal_remedy(reader)},
         {"--numbers", "; end the column's name with :number or :text"},
     };
     for (size_t i = 0; i < sizeof remedies / sizeof remedies[0]; i++) {
@@ -445,7 +485,7 @@ static const char *find_remedy(const char *options) {
             return remedies[i][1];
         }
     }
-    return "; correct the cell, or end the column's name with :text";
+    return TEXT_REMEDY;
 }
 
 static void describe(struct table_reader *reader, const char *path, int error, struct gs_problem *problem) {
@@ -458,12 +498,48 @@ static void describe(struct table_reader *reader, const char *path, int error, s
     while (option != NULL && option > detail && *option != ';' && *option != '(') {
         option--;
     }
-    const char *remedy = option != NULL && option > detail ? find_remedy(option) : "";
+    const char *remedy = option != NULL && option > detail ? find_remedy(reader, option) : "";
     if (option != NULL && option > detail) {
         option[*option == '(' ? -1 : 0] = '\0';
     }
     (void)snprintf(line, sizeof line, reader->line > 0 ? ":%llu" : "", (unsigned long long)reader->line);
-    (void)gs_problem_set(problem, error, NULL, "%s%s: %s%s", path, line, detail, remedy);
+    const int room = GS_PROBLEM_DETAIL_MAX - (int)(strlen(path) + strlen(line) + strlen(remedy) + sizeof ": ");
+    (void)gs_problem_set(problem, error, NULL, "%s%s: %.*s%s", path, line, room, detail, remedy);
+}
+
+/* Warns of the rows and names that are probably not what the file's author meant. */
+static int check_layout(const struct table_reader *reader, const char *path, struct gs_schema_folder *folder) {
+    const struct gs_sheet *sheet = &reader->sheet;
+    const unsigned long long header = sheet->header_line;
+    int error = sheet->lost_line == 0
+                    ? 0
+                    : gs_schema_folder_say(
+                          folder, &folder->traps, "%s:%llu: this row is skipped, and line %llu is the header; %s", path,
+                          (unsigned long long)sheet->lost_line, header,
+                          sheet->lost_line > header
+                              ? "delete the row, or put an apostrophe before one of its cells"
+                              : "write one header row with a column id, and begin the lines above it with \"# \"");
+    if (error == 0 && reader->stray.line > 0) {
+        error = gs_schema_folder_say(folder, &folder->traps,
+                                     "%s:%llu: \"%s\" looks like a total or a comment, but becomes a row; delete it, "
+                                     "or end the column's name with :text",
+                                     path, (unsigned long long)reader->stray.line, reader->stray.text);
+    }
+    for (uint32_t i = 0; error == 0 && !sheet->is_json && i < reader->column_count; i++) {
+        const char *name = sheet->names[reader->columns[i].number];
+        const bool is_number =
+            sheet->lacks_ids && strpbrk(name, "0123456789") != NULL && name[strspn(name, "0123456789.,-")] == '\0';
+        if (!reader->columns[i].has_suffix &&
+            (is_number || (strchr(name, ':') != NULL && strrchr(name, ':')[1] != '\0'))) {
+            error = gs_schema_folder_say(folder, &folder->traps,
+                                         "%s:%llu: column \"%s\" %s; to keep the name, append a type; the types are "
+                                         ":text, :number, :integer, :boolean, :date and :json",
+                                         path, header, name,
+                                         is_number ? "is named by a number, so the header may be missing"
+                                                   : "has an unknown type, which becomes part of its name");
+        }
+    }
+    return error;
 }
 
 static int add_notes(const struct table_reader *reader, const char *path, struct gs_schema_folder *folder) {
@@ -480,8 +556,9 @@ static int add_notes(const struct table_reader *reader, const char *path, struct
         const struct gs_import_field *field = &reader->fields.fields[i];
         const struct gs_buffer *example = &field->warnings.example;
         if (field->left_out != NULL && field->column.filled > 0) {
-            error = gs_schema_folder_say(folder, &folder->notes, "%s: column %u %s, and is skipped", path, i + 1,
-                                         field->left_out);
+            error =
+                gs_schema_folder_say(folder, &folder->traps, "%s:%llu: column %u %s, and is skipped; name or delete it",
+                                     path, (unsigned long long)field->column.first.line, i + 1, field->left_out);
         } else if (example->length > 0) {
             error = gs_schema_folder_say(folder, &folder->notes,
                                          "%s: column \"%s\": %.*s; :text after its name prevents that", path,
@@ -489,6 +566,19 @@ static int add_notes(const struct table_reader *reader, const char *path, struct
         }
     }
     return error;
+}
+
+/* The table's columns are the id, and then those of the reader. */
+static struct gs_slice find_first_name(const struct table_reader *reader, const struct gs_schema_table *table) {
+    struct gs_items names = gs_items_of(table->columns);
+    struct gs_slice first = {0};
+    for (uint32_t i = 0, least = UINT32_MAX; gs_items_next(&names); i++) {
+        if (i > 0 && reader->columns[i - 1].number < least) {
+            least = reader->columns[i - 1].number;
+            first = gs_item_text(names.value);
+        }
+    }
+    return first;
 }
 
 static void close_reader(struct table_reader *reader) {
@@ -566,7 +656,11 @@ int gs_schema_table_read(const char *path, size_t bytes_max, bool is_needed, str
     table->drops_suffix = reader.drops_suffix;
     error = error != 0 ? error : build(&reader, &folder->arena, table);
     error = error != 0 ? error : add_locations(&reader, path, &folder->arena, table);
+    error = error != 0 ? error : check_layout(&reader, path, folder);
     error = error != 0 ? error : add_notes(&reader, path, folder);
+    if (error == 0 && table->is_numbered && reader.column_count > 1) {
+        gs_table_doubts_find_key(find_first_name(&reader, table), !reader.sheet.is_json, table);
+    }
     if (error == GS_ETOOBIG && reader.problem.code == 0) {
         (void)gs_problem_set(&reader.problem, error, "", "a table may have at most %d MiB",
                              GS_REVISION_TABLE_BYTES_MAX >> 20);

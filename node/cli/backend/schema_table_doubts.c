@@ -1,8 +1,13 @@
 #include "node/cli/backend/schema_table_doubts.h"
 
+#include "node/base/items.h"
 #include "node/sheet/spelled.h"
 
+#include <globalstate/whole.h>
+
 #include <ctype.h>
+#include <fnmatch.h>
+#include <stdio.h>
 #include <strings.h>
 
 static bool is_word(struct gs_slice text, const char *word) {
@@ -72,23 +77,84 @@ int gs_table_doubts_report(const struct gs_table_doubts *doubts, const struct gs
                              column->numbers < open && column->codes + column->phones + column->addresses == 0;
     const struct gs_sheet_example *cell = NULL;
     const char *doubt = NULL;
+    const char *types = doubts->not_boolean.line > 0 || column->exact > 0 ? ":text" : ":boolean or :text";
     if (doubts->has_switch && doubts->not_switch.line > 0 && doubts->booleans * 2 >= open) {
         cell = doubts->not_boolean.line > 0 ? &doubts->not_boolean : &doubts->not_switch;
         doubt = "turns the column's booleans into text, and \"FALSE\" is true in Lua; correct the cell, or end the "
-                "column's name with :boolean or :text";
+                "column's name with";
     } else if (doubts->no.line > 0 &&
                (doubts->has_yes ? doubts->booleans * 2 > open : doubts->has_word_for_no && doubts->booleans == open)) {
         cell = &doubts->no;
-        doubt = "is text, which is true in Lua; end the column's name with :boolean or :text";
+        doubt = "is text, which is true in Lua; end the column's name with";
     } else if (has_numbers && (column->numbers * 2 >= open || column->numbers + doubts->placeholders >= open)) {
         cell = &column->odd;
-        doubt = "turns the column's numbers into text; correct the cell, or end the column's name with :text";
+        doubt = "turns the column's numbers into text; correct the cell, or end the column's name with";
+        types = ":text";
     } else if (doubts->list.line > 0) {
         cell = &doubts->list;
-        doubt = "is read as one number with a decimal comma; write a list as [1,2], or end the column's name with "
-                ":number or :text";
+        doubt = "is read as one number with a decimal comma; write a list as [1,2], or end the column's name with";
+        types = ":number or :text";
     }
     return cell == NULL ? 0
-                        : gs_schema_folder_say(folder, &folder->traps, "%s:%llu: column \"%s\": \"%s\" %s", path,
-                                               (unsigned long long)cell->line, name, cell->text, doubt);
+                        : gs_schema_folder_say(folder, &folder->traps, "%s:%llu: column \"%s\": \"%s\" %s %s", path,
+                                               (unsigned long long)cell->line, name, cell->text, doubt, types);
+}
+
+/* Unreal Engine calls the column of the keys "---". */
+static bool names_key(const char *name) {
+    static const char *const patterns[] = {"*[!A-Z]I[dD]", "*[-_ ]id", "I[dD]", "[kK]ey", "[sS][kK][uU]", "---"};
+    bool is_key = false;
+    for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
+        is_key |= fnmatch(patterns[i], name, 0) == 0;
+    }
+    return is_key;
+}
+
+struct key {
+    uint64_t line;     /* of the first value that is not its row's position, or 0 */
+    bool repeats;      /* as in a key of two columns */
+    bool is_curve;     /* it has fractions, or large integers that only rise or only fall, and never by 1 */
+    uint32_t misleads; /* the values that are the position of another row */
+};
+
+static struct key examine_key(const struct gs_schema_table *table, struct gs_slice name) {
+    struct key key = {0};
+    struct gs_slice first = {0}, last = {0};
+    bool rises = true, falls = true;
+    int64_t position = 1, value = 0, before = 0;
+    for (struct gs_items row = gs_items_of(table->rows); gs_items_next(&row); position++, before = value) {
+        const struct gs_slice cell = gs_items_find(row.value, name);
+        const bool is_whole = cell.length > 0 && gs_whole_read(cell, &value);
+        key.line = key.line == 0 && !(is_whole && value == position) ? table->lines[position - 1] : key.line;
+        key.repeats |= gs_slice_compare(cell, first) == 0 || gs_slice_compare(cell, last) == 0;
+        key.is_curve |= cell.length > 0 && !is_whole && gs_value_kind(cell) != GS_KIND_STR;
+        key.misleads += is_whole && value != position && value > 0 && value <= position + row.left;
+        rises &= is_whole && (position == 1 || (value > before && value - 1 > before));
+        falls &= is_whole && (position == 1 || (value < before && value + 1 < before));
+        first = position == 1 ? cell : first;
+        last = cell;
+    }
+    key.is_curve |= (rises || falls) && (int64_t)key.misleads * 4 < position;
+    return key;
+}
+
+void gs_table_doubts_find_key(struct gs_slice first, bool is_ordered, struct gs_schema_table *table) {
+    const struct key lead = examine_key(table, first);
+    struct gs_schema_key found = {first, lead.repeats || lead.is_curve ? 0 : lead.line, false};
+    struct gs_items top = gs_items_of(table->rows);
+    (void)gs_items_next(&top);
+    for (struct gs_items column = gs_items_of(table->columns); !found.is_evident && gs_items_next(&column);) {
+        const struct gs_slice name = gs_item_text(column.value);
+        char text[NAME_MAX];
+        (void)snprintf(text, sizeof text, "%.*s", (int)name.length, (const char *)name.bytes);
+        const bool leads = !is_ordered || gs_slice_compare(name, first) == 0;
+        const bool may_count = leads && !gs_slice_is(name, "id") && gs_slice_is(gs_items_find(top.value, name), "\x01");
+        const struct key key = may_count || names_key(text) ? examine_key(table, name) : lead;
+        if (names_key(text) && (leads || (lead.line > 0 && !key.repeats && (!lead.is_curve || key.misleads > 0)))) {
+            found = (struct gs_schema_key){name, key.line, leads && !key.repeats};
+        } else if (leads && key.line == 0) {
+            return;
+        }
+    }
+    table->key = found;
 }

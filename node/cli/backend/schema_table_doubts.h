@@ -1,5 +1,6 @@
 /* Finds the columns of a CSV table whose inferred type is probably not the intended one: booleans or numbers that other
- * cells have turned into text, and lists that were read as fractions. A declared type removes the doubt. */
+ * cells have turned into text, and lists that were read as fractions. A declared type removes the doubt. In a table
+ * without ids, it also finds the column that was probably meant as the key. */
 #ifndef GS_NODE_CLI_BACKEND_SCHEMA_TABLE_DOUBTS_H
 #define GS_NODE_CLI_BACKEND_SCHEMA_TABLE_DOUBTS_H
 
@@ -23,5 +24,8 @@ void gs_table_doubts_see(struct gs_table_doubts *doubts, const struct gs_sheet_c
  */
 int gs_table_doubts_report(const struct gs_table_doubts *doubts, const struct gs_sheet_column *column, const char *path,
                            const char *name, struct gs_schema_folder *folder);
+/* Sets the `key` of a complete table without ids, which borrows the name of the file's `first` column. The columns of
+ * JSON are not ordered. */
+void gs_table_doubts_find_key(struct gs_slice first, bool is_ordered, struct gs_schema_table *table);
 
 #endif

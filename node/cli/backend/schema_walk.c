@@ -56,7 +56,7 @@ static const char *find_reason(const struct walk *walk, const char *name, bool i
                                              : "only the subdirectories actions/, lib/ and data/ are read";
     }
     if (walk->kind == GS_FILE_TABLE) {
-        return MATCHES(name, "*.csv", "*.json") ? NULL : "its name does not end with .csv or .json";
+        return MATCHES(name, "*.[cC][sS][vV]", "*.json") ? NULL : "its name does not end with .csv or .json";
     }
     if (!MATCHES(name, "*.lua") && (is_library || !MATCHES(name, "*.json"))) {
         return is_library ? "its name does not end with .lua" : "its name does not end with .json or .lua";

@@ -61,7 +61,7 @@ class Tables(unittest.TestCase):
 
     def test_rewritten_cells_are_noted_and_suffixes_prevent_that(self):
         notes = apply(self.node, {**QUERY, "data/t.csv": 'id,v,\na,"1,2",x\n'}, "--strict", "--prune").stderr
-        self.assertRegex(notes, r'column "v": 1,2 \(line 2\) becomes 1.2.*\n.*column 3 has no name')
+        self.assertRegex(notes, r'column "v": 1,2 \(line 2\) becomes 1.2.*\n.*\nwarning: .*column 3 has no name')
         self.deploy({"data/t.csv": 'id:text,v:text,w:json\n007,"1,2",1.500\n7,,[1]\n'})
         self.assertEqual(self.query("t"), {"007": {"id": "007", "v": "1,2", "w": 1.5}, "7": {"id": "7", "w": [1]}})
 
@@ -165,7 +165,7 @@ class Tables(unittest.TestCase):
                 ("items.csv", "id,price\na,1\nb,#REF!\n", "items.csv:3: .*formula"),
                 ("items.csv", "id,price\na,1\n,2\n", "items.csv:3: has no id"),
                 ("items.csv", "id,price\na,1,2\n", "items.csv:2: has 3 cells"),
-                ("items.csv", 'id,price\na,"1,234"\n', r"items.csv: .*\(line 2\).*with :json"),
+                ("items.csv", 'id,price\na,"1,234"\n', r"items.csv: .*\(line 2\).*with :integer"),
                 ("items.csv", "id\n007\n7\n", "items.csv:3: .*name the column id:text"),
                 ("items.csv", "id,a,a.b\nx,1,2\n", 'items.csv: the columns "a" and "a.b" overlap'),
                 ("items.csv", "# To do, later\n", 'items.csv: no header row with the id column "id"'),
