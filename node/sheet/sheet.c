@@ -223,6 +223,8 @@ static int set_name(char **name, const char *group, struct gs_slice text) {
 /* Names that are there twice get that of the merged cell above them: "attack.min", "defense.min". */
 static int add_groups(struct gs_sheet *sheet, const struct gs_buffer *above) {
     const char *group = "";
+    const bool may_be_groups = sheet->lost_line + 1 == sheet->header_line; /* unlike a title or a comment */
+    bool is_merged = false;
     if (above->length == 0) {
         return above->failed;
     }
@@ -239,14 +241,14 @@ static int add_groups(struct gs_sheet *sheet, const struct gs_buffer *above) {
     }
     for (uint32_t i = 0; error == 0 && i < sheet->count && text < end; i++) {
         group = text[0] != '\0' ? text : group;
-        if (repeated[i] && text[0] == '\0' && group[0] != '\0' && sheet->lost_line + 1 == sheet->header_line) {
-            sheet->lost_line = 0; /* the row has merged cells, which become part of the names */
-        }
+        is_merged |= repeated[i] && text[0] == '\0' && group[0] != '\0';
         text += strlen(text) + 1;
         if (repeated[i] && group[0] != '\0' && i != sheet->id) {
+            note_loss(sheet, sheet->header_line - 1);
             error = set_name(&sheet->names[i], group, gs_slice_make(sheet->names[i], strlen(sheet->names[i])));
         }
     }
+    sheet->lost_line = may_be_groups && is_merged ? 0 : sheet->lost_line;
     free(repeated);
     return error;
 }

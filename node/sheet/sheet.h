@@ -25,7 +25,7 @@ struct gs_sheet {
     bool lacks_ids;       /* The options name no id column. */
     char separator;       /* The CSV separator. */
     uint64_t header_line; /* The line of the CSV header, or of its lower row if it has two. */
-    uint64_t lost_line;   /* The first skipped line that may be data, unlike a title, comment or divider; or 0. */
+    uint64_t lost_line;   /* The first skipped line that may be data, or a title that renames columns; or 0. */
     const char *empty;    /* A word that stands for an empty cell, or NULL; borrowed. */
     bool is_over;         /* Reading has ended because a second table begins in the file. */
     char **names;         /* The owned column names, "" if unnamed. For JSON, these are the names read so far. */

@@ -511,14 +511,15 @@ static void describe(struct table_reader *reader, const char *path, int error, s
 static int check_layout(const struct table_reader *reader, const char *path, struct gs_schema_folder *folder) {
     const struct gs_sheet *sheet = &reader->sheet;
     const unsigned long long header = sheet->header_line;
-    int error = sheet->lost_line == 0
-                    ? 0
-                    : gs_schema_folder_say(
-                          folder, &folder->traps, "%s:%llu: this row is skipped, and line %llu is the header; %s", path,
-                          (unsigned long long)sheet->lost_line, header,
-                          sheet->lost_line > header
-                              ? "delete the row, or put an apostrophe before one of its cells"
-                              : "write one header row with a column id, and begin the lines above it with \"# \"");
+    int error =
+        sheet->lost_line == 0
+            ? 0
+            : gs_schema_folder_say(
+                  folder, &folder->traps, "%s:%llu: this line is no row of the table, whose header is line %llu; %s",
+                  path, (unsigned long long)sheet->lost_line, header,
+                  sheet->lost_line > header
+                      ? "delete the row, or put an apostrophe before one of its cells"
+                      : "write one header with id and distinct names, and begin earlier lines with \"# \"");
     if (error == 0 && reader->stray.line > 0) {
         error = gs_schema_folder_say(folder, &folder->traps,
                                      "%s:%llu: \"%s\" looks like a total or a comment, but becomes a row; delete it, "
@@ -527,8 +528,8 @@ static int check_layout(const struct table_reader *reader, const char *path, str
     }
     for (uint32_t i = 0; error == 0 && !sheet->is_json && i < reader->column_count; i++) {
         const char *name = sheet->names[reader->columns[i].number];
-        const bool is_number =
-            sheet->lacks_ids && strpbrk(name, "0123456789") != NULL && name[strspn(name, "0123456789.,-")] == '\0';
+        const bool is_number = reader->columns[i].number < sheet->id && strpbrk(name, "0123456789") != NULL &&
+                               name[strspn(name, "0123456789.,-")] == '\0';
         if (!reader->columns[i].has_suffix &&
             (is_number || (strchr(name, ':') != NULL && strrchr(name, ':')[1] != '\0'))) {
             error = gs_schema_folder_say(folder, &folder->traps,

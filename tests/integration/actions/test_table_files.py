@@ -43,7 +43,7 @@ def damage(draw: random.Random, flaw: str, header: list[Any], rows: list[list[An
 
 
 def generate(draw: random.Random, flaws: list[str]) -> tuple[bytes, list[dict[str, Any]]]:
-    """Returns a file, and the rows that its author expects. The first column is the key."""
+    """Returns a file, and the rows that its author expects. The key is the column id, or else the first one."""
     count = draw.randint(3, 6)
     header = [draw.choice(["id", "ID", "level"]), "price", *draw.sample(["name", "kind", "note"], draw.randint(0, 3))]
     keys: list[Any] = list(range(1, count + 1))
@@ -54,8 +54,10 @@ def generate(draw: random.Random, flaws: list[str]) -> tuple[bytes, list[dict[st
     rows = [[key, draw.randrange(900), *(draw.choice(words) for _ in header[2:])] for key in keys]
     for flaw in flaws:
         damage(draw, flaw, header, rows)
-    expected = [{"id": row[0], **{name.split(":")[0]: cell for name, cell in zip(header, row)
-                                  if cell != "" and name not in ("id", "ID")}} for row in rows]
+    names = ["id" if name == "ID" else name.split(":")[0] for name in header]
+    expected = [{"id": row[0], **{name: cell for name, cell in zip(names, row) if cell != ""}} for row in rows]
+    # Without a number, a first row of data is a valid header, and no reader could tell the two files apart.
+    has_header = "no header" not in flaws or not any(isinstance(cell, int) for cell in rows[0])
     padding = [""] * (len(header) - 2)
     extras = {"short row": ["odd"], "long row": [99, 1, *padding, "odd"], "total": ["Total", 40, *padding],
               "inner comment": ["# rare", "", *padding], "placeholders": ["--"] * len(header)}
@@ -67,7 +69,7 @@ def generate(draw: random.Random, flaws: list[str]) -> tuple[bytes, list[dict[st
     rows.insert(draw.randint(1, len(rows)), draw.choice([[], [""] * len(header), ["----"] * len(header), header]))
     above: list[list[Any]] = draw.sample([["Items", *draw.choice([[], ["", *padding]])], ["# By Ada", "draft"], []],
                                          draw.randint(0, 3))
-    above += [["k9", 5, *padding]] * ("row above" in flaws) + [header] * ("no header" not in flaws)
+    above += [["k9", 5, *padding]] * ("row above" in flaws) + [header] * has_header
     text = io.StringIO()
     csv.writer(text, delimiter=draw.choice(",;\t|"), lineterminator=draw.choice(["\n", "\r\n"]),
                quoting=csv.QUOTE_ALL if draw.random() < 0.3 else csv.QUOTE_MINIMAL).writerows(above + rows)
@@ -116,7 +118,8 @@ class TableFiles(unittest.TestCase):
                  "price,ItemId\n5,2\n9,1\n", '[{"cost": 5, "itemId": 20}, {"cost": 9, "itemId": 30}]',
                  "country\nUS\nID\nJP\n", ",kind\naxe,sharp\n", "name\naxe\nTotal\n", "id,name,\n,axe,sharp\na,b,c\n",
                  "id,name:en\na,b\n", "level,1,2\n1,5,6\n", "a,b,c\n-,-,-\n", "Items,draft\nid,n\na,1\n",
-                 "item,price\n1,5\n3,6\n5,7\n"]
+                 "item,price\n1,5\n3,6\n5,7\n", "Items\nlevel,level\n1,2\n", "# By Ada,draft\nid,n,n\na,1,2\n",
+                 "1,ID\n2,JP\n"]
         right = ["level,xp,item_id\n1,0,2\n2,90,1\n", "xp,item_id\n0,axe\n100,bow\n300,cap\n", "name\nAda\nBob\n",
                  "zone,wave,n\n1,1,5\n1,2,6\n2,1,7\n", '[{"award": "a", "level": 1}, {"award": "b", "level": 2}]',
                  "name:text\naxe\nTotal\n", "id,name:en:text\na,b\n", "level,1:number\n1,5\n",
