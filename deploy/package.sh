@@ -78,6 +78,7 @@ fill() { # TREE
     install -d "$tree/usr/share/man/man1" "$tree/usr/share/doc/globalstate"
     "$root/deploy/package/man.sh" "$binary" "$version" | gzip -9n >"$tree/usr/share/man/man1/globalstate.1.gz"
     "$data/manual.py" "$tree/usr/share/doc/globalstate"
+    install -m 644 "$data/lua-license.txt" "$tree/usr/share/doc/globalstate/"
     printf 'globalstate (%s) stable; urgency=medium\n\n  * %s\n\n -- %s  %s\n' "$version" \
         "See CHANGELOG.md and upgrading.md in this directory." \
         "$maintainer" "$(date -R -r "$binary")" | gzip -9n >"$tree/usr/share/doc/globalstate/changelog.gz"

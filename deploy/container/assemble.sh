@@ -66,14 +66,16 @@ write_configuration() {
     install -m 644 "$deploy/package/backup.sh" "$root/usr/lib/globalstate/"
 }
 
-# Adds each package's license, and its version in the place where vulnerability scanners read it.
+# Adds each package's license, and its version in the place where vulnerability scanners read it. Lua is linked
+# into the program, so no copied file belongs to its package.
 describe_packages() {
     local package
     mkdir -p "$root/var/lib/dpkg/status.d" "$root/usr/share"
     cp -R /usr/share/common-licenses "$root/usr/share/"
     # Debian 12 registers some files without the prefix /usr, so one of the two names of each file is not found.
-    for package in ca-certificates $({ dpkg-query -S "${copied[@]}" "${copied[@]#/usr}" 2>/dev/null || true; } |
-        grep -v '^diversion' | cut -d: -f1 | sort -u); do
+    for package in ca-certificates liblua5.4-0 \
+        $({ dpkg-query -S "${copied[@]}" "${copied[@]#/usr}" 2>/dev/null || true; } |
+            grep -v '^diversion' | cut -d: -f1 | sort -u); do
         dpkg-query -s "$package" >"$root/var/lib/dpkg/status.d/$package"
         if [[ -f /usr/share/doc/$package/copyright ]]; then
             install -D -m 644 -t "$root/usr/share/doc/$package" "/usr/share/doc/$package/copyright"

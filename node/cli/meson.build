@@ -120,7 +120,7 @@ globalstate_exe = executable(
   ) + generate_sources + [commit_source, starter_source] + sanitizer_sources,
   c_args: ['-DGS_VERSION="' + meson.project_version() + '"'],
   include_directories: root_include,
-  dependencies: [sheet, runtime, websocket, http, auth, script, backup, split, curl, zlib, sodium],
+  dependencies: [sheet, runtime, websocket, http, auth, installed_script, backup, split, curl, zlib, sodium],
   link_args: ['-Wl,--build-id=sha1'], # a crash report names it
   install: true,
 )

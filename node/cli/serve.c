@@ -750,6 +750,7 @@ static int prepare_process(struct service *service, struct gs_problem *problem) 
         return gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start the threads that write the log");
     }
     gs_serve_config_warn(&service->config);
+    error = error != 0 ? error : gs_script_probe_lua(problem);
     return error == 0 && service->config.is_development
                ? gs_development_prepare(&service->development, &service->config, problem)
                : error;

@@ -1,7 +1,9 @@
 #include "node/script/literal.h"
 
+#include "node/script/constructors.h"
 #include "node/script/keys.h"
 
+#include <lauxlib.h>
 #include <string.h>
 
 enum { SLOT_BYTES = 16, TABLE_BYTES = 64 /* with its padding, whose last byte is the note */ };
@@ -97,4 +99,55 @@ int gs_literal_count_arguments(lua_State *lua) {
     return is_call && field_of(call, 16, 8) == 0
                ? (int)(field_of(frame.next_instruction[-2], 7, 8) - field_of(call, 7, 8))
                : lua_gettop(lua);
+}
+
+static const char probe_source[] =
+    "local probe = ... local function f(x) local t = {1, 2} return x end local function two() return 1, 2 end "
+    "local function ends(t) return select(2, probe(t)) end local function tail() return probe({}, 1, two()) end "
+    "assert(probe({}, 1, 2) == 3 and probe({}, two()) == 2 and tail() == 3, 'its call instructions differ') "
+    "local grown = {} grown[1] = 1 grown[1] = nil "
+    "assert(ends{nil} and ends{1, nil} and ends{1, 2, 3, nil} and ends{1, nil, nil} and ends{1, f()} and ends{f()} "
+    "and ends{1, 2, 3, f()} and not (ends{} or ends{1} or ends{1, 2, f(3)} or ends(grown)), 'its tables differ')";
+
+/* The probe's bytecode is in the sandbox's block, so a wrong pointer is recognized before it is followed. */
+static int probe(lua_State *lua) {
+    lua_Debug caller;
+    struct frame frame = {0};
+    if (lua_getstack(lua, 1, &caller) != 0) {
+        memcpy(&frame, caller.i_ci, sizeof frame);
+    }
+    if ((uintptr_t)frame.next_instruction - (uintptr_t)gs_room_of(lua)->block >= gs_room_of(lua)->used) {
+        gs_room_fail(lua, "its call frames differ");
+    }
+    lua_pushinteger(lua, gs_literal_count_arguments(lua));
+    lua_pushboolean(lua, gs_literal_ends_with_nil(lua, 1));
+    return 2;
+}
+
+static int run_probe(lua_State *lua) {
+    luaL_checkversion(lua);
+    gs_keys_open(lua);
+    gs_constructors_open(lua);
+    const struct gs_slice text = gs_constructors_rewrite(lua, gs_slice_make(probe_source, sizeof probe_source - 1));
+    (void)luaL_loadbuffer(lua, (const char *)text.bytes, text.length, "=probe"); /* After an error, the call fails. */
+    lua_pushcfunction(lua, probe);
+    lua_call(lua, 1, 0);
+    return 0;
+}
+
+int gs_script_probe_lua(struct gs_problem *problem) {
+    struct gs_scripts *scripts = NULL;
+    if (gs_scripts_open(NULL, &scripts) != 0) {
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "cannot create the Lua sandbox");
+    }
+    gs_room_restore(scripts, &scripts->bare_action);
+    scripts->is_action = true;
+    lua_pushcfunction(scripts->lua, run_probe);
+    const int status = gs_room_call(scripts, 0);
+    if (status != LUA_OK) {
+        (void)gs_problem_set(problem, GS_EINVAL, NULL, "this Lua library is not supported (%s): use Lua 5.4.4",
+                             gs_room_reason(scripts, status));
+    }
+    gs_scripts_close(scripts);
+    return status == LUA_OK ? 0 : GS_EINVAL;
 }

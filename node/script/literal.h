@@ -1,5 +1,5 @@
 /* Recovers two facts about the source that Lua's interface hides, so that `ctx` can reject input that it would misread.
- * Both rest on how Lua 5.4 is implemented, which tests/unit/test_script_action.c verifies. Private to node/script/.
+ * Both rest on how Lua 5.4 is implemented, which gs_script_probe_lua verifies. Private to node/script/.
  *
  * A list that ends with nil, such as {"bag", item}, equals the shorter list. But a table constructor allocates a slot
  * for each expression, and the sandbox's allocator notes that size in the padding after the table. */

@@ -85,6 +85,9 @@ struct gs_script_result {
     uint32_t steps; /* the cost of the run */
 };
 
+/* Tests what the sandbox assumes about Lua's internals. Returns 0, GS_ENOMEM, or GS_EINVAL if no action may run. */
+int gs_script_probe_lua(struct gs_problem *problem);
+
 /* Creates a sandbox for Lua scripts. The allocator `memory`, or libc's if it is NULL, is borrowed until
  * gs_scripts_close. Returns 0 or GS_ENOMEM. */
 int gs_scripts_open(struct gs_memory *memory, struct gs_scripts **ret_scripts);

@@ -106,6 +106,7 @@ class Image(Case):
         listed = {row[1] for row in rows if row[0] in groups}
         present = {re.sub(r"-\d+$", "", name) for name in os.listdir(engine.root / "var/lib/dpkg/status.d")}
         self.assertIn("libc6", present)
+        self.assertIn("liblua5.4", present)
         self.assertEqual({name for name in present - listed if not name.startswith(("lib", "zlib"))}, set())
 
     def test_contents(self):

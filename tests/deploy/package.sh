@@ -202,7 +202,8 @@ dpkg-deb -x "$made" "$home/files"
 for file in lib/systemd/system/globalstate.service etc/globalstate/globalstate.env usr/share/man/man1/globalstate.1.gz \
     usr/share/bash-completion/completions/globalstate \
     usr/share/doc/globalstate/{tutorial,operations,runbook,high-availability}.md \
-    usr/share/doc/globalstate/{changelog.gz,alerts.yml,prometheus.yml,globalstate.json,router.{sh,awk,cfg}}; do
+    usr/share/doc/globalstate/{changelog.gz,lua-license.txt} \
+    usr/share/doc/globalstate/{alerts.yml,prometheus.yml,globalstate.json,router.{sh,awk,cfg}}; do
     [[ -s $home/files/$file ]] || fail "the package lacks $file"
 done
 manual=$home/files/usr/share/doc/globalstate

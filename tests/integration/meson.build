@@ -266,8 +266,11 @@ foreach t : process_tests
   test(t[0], python3, args: [t[1], globalstate_exe] + t[2], suite: 'integration', timeout: t[3])
 endforeach
 if get_option('b_sanitize') == 'none'
+  # Unlike the installed program, its variants for tests use the shared Lua, which a preloaded library can replace.
+  test('other_lua', python3, suite: 'integration', timeout: 300,
+    args: [files('actions/test_other_lua.py'), globalstate_exe, globalstate_crashing, other_lua, lua_archive])
   test('current_lua', python3, suite: 'integration', timeout: 600,
-    args: [files('actions/current_lua.py'), globalstate_exe, meson.project_build_root(), sandbox_tests])
+    args: [files('actions/current_lua.py'), globalstate_crashing, meson.project_build_root(), sandbox_tests])
 endif
 # These tests build earlier releases from git history, once for each build folder. The suite `upgrade` builds only the
 # previous release, and the suite `older` builds the others.

@@ -81,6 +81,10 @@ globalstate_crashing = executable(
   dependencies: [sheet, runtime, websocket, http, auth, script, backup, split, curl, zlib, sodium],
 )
 
+if get_option('b_sanitize') == 'none'
+  other_lua = shared_module('other_lua', files('other_lua.c'), c_args: '-D_GNU_SOURCE', dependencies: lua_headers)
+endif
+
 # A state for scripts to look into, from JSON.
 script_state_lib = static_library(
   'gs_script_state',
