@@ -11,7 +11,8 @@ enum {
     BY_ID = 1,
     BY_KEY = 2, /* from `pairs`, which yields the integers of a map only if they are declared */
     BY_POSITION = 4,
-    BY_LENGTH = 8
+    BY_LENGTH = 8,
+    MOVES = 16
 };
 enum { DOUBTS_MAX = 64 }; /* of a run, because each takes memory */
 enum { NAME_SLOTS = 4096, NESTING_MAX = 256 /* more than Lua accepts */ };
@@ -20,6 +21,7 @@ struct bracket {
     int line;
     bool is_index; /* a `[` after a table, and not in a constructor */
     uint8_t flags;
+    struct gs_slice table, index; /* the token before the bracket, and the text from the bracket to its partner */
 };
 
 /* A collision can make an id count as a position. The table then becomes a list, and may get no warning. */
@@ -80,6 +82,11 @@ static uint8_t classify_token(const uint8_t *variables, struct gs_token previous
     return known != 0 ? known : BY_ID;
 }
 
+static bool completes_move(const struct bracket *first, const struct bracket *second, struct gs_token value) {
+    return gs_slice_is(value.text, "nil") && gs_slice_compare(first->table, second->table) == 0 &&
+           gs_slice_compare(first->index, second->index) != 0;
+}
+
 void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source) {
     uint8_t variables[NAME_SLOTS] = {0};
     const int last_line = survey(source, variables);
@@ -89,31 +96,49 @@ void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source) {
     uint8_t *lines = memset(lua_newuserdatauv(lua, (size_t)last_line + 1, 0), 0, (size_t)last_line + 1);
     lua_setfield(lua, LUA_REGISTRYINDEX, chunk);
     struct bracket open[NESTING_MAX] = {0};
+    struct bracket assigned = {0}; /* the latest in this block */
     size_t depth = 0;
     struct gs_token previous = {0};
     for (struct gs_token token;
          (token = gs_token_next(source, previous)).kind != GS_TOKEN_END && depth + 1 < NESTING_MAX; previous = token) {
         if (is_among(token, "([{")) {
-            open[++depth] = (struct bracket){token.line, is_among(token, "[") && !is_among(previous, "{,;"), 0};
+            const bool is_index = is_among(token, "[") && !is_among(previous, "{,;");
+            open[++depth] = (struct bracket){token.line, is_index, 0, previous.text, token.text};
         } else if (!is_among(token, ")]}")) {
             open[depth].flags |= classify_token(variables, previous, token);
+            assigned.line = gs_slice_is(token.text, "end") || gs_slice_is(token.text, "else") ? 0 : assigned.line;
         } else if (depth > 0) {
-            const struct bracket closed = open[depth--];
+            struct bracket closed = open[depth--];
             lines[token.line] |= lines[closed.line]; /* Lua assigns a long value in its last line. */
-            lines[token.line] |= closed.is_index && is_among(gs_token_next(source, token), "=") ? closed.flags : 0;
+            const struct gs_token next = gs_token_next(source, token);
+            closed.index.length = (size_t)(token.text.bytes - closed.index.bytes);
+            if (closed.is_index && is_among(next, "=")) {
+                lines[token.line] |= closed.flags;
+                lines[assigned.line] |= completes_move(&assigned, &closed, gs_token_next(source, next)) ? MOVES : 0;
+            }
+            assigned = closed.is_index && is_among(next, depth == 0 ? "=," : "=") ? closed : assigned;
         }
     }
 }
 
-enum gs_fill gs_fills_classify(lua_State *lua) {
+static unsigned read_running_line(lua_State *lua) {
     lua_Debug caller;
     if (lua_getstack(lua, 1, &caller) == 0 || lua_getinfo(lua, "Sl", &caller) == 0 || caller.currentline <= 0) {
-        return GS_FILL_APPEND; /* a function such as table.insert */
+        return BY_LENGTH; /* a function such as table.insert */
     }
     const bool is_known = lua_getfield(lua, LUA_REGISTRYINDEX, caller.source) == LUA_TUSERDATA &&
                           (lua_Unsigned)caller.currentline < lua_rawlen(lua, -1);
     const unsigned flags = is_known ? ((const uint8_t *)lua_touserdata(lua, -1))[caller.currentline] : 0;
     lua_pop(lua, 1);
+    return flags;
+}
+
+bool gs_fills_is_move(lua_State *lua) {
+    return (read_running_line(lua) & MOVES) != 0;
+}
+
+enum gs_fill gs_fills_classify(lua_State *lua) {
+    const unsigned flags = read_running_line(lua);
     const struct gs_script_context *context = gs_room_of(lua)->context;
     const bool has_integers =
         gs_place_has_integer_keys(lua, NULL) || (context != NULL && context->has_seen_integer_keys);

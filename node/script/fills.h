@@ -19,6 +19,8 @@ enum gs_fill {
 
 /* Classifies the assignment that has caused the running __newindex. If its line has several, the first kind wins. */
 enum gs_fill gs_fills_classify(lua_State *lua);
+/* True if that line has the first assignment of `t[new] = value; t[old] = nil`. */
+bool gs_fills_is_move(lua_State *lua);
 
 /* Records that the running line makes the table at `index` doubtful. */
 void gs_fills_doubt(lua_State *lua, int index);

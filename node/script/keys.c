@@ -4,6 +4,7 @@
 #include "node/script/diagnostics.h"
 #include "node/script/fills.h"
 #include "node/script/places.h"
+#include "node/script/tables.h"
 
 #include <globalstate/map_keys.h>
 
@@ -142,18 +143,22 @@ static bool push_other_key(lua_State *lua) {
     return lua_type(lua, KEY) == LUA_TNUMBER && gs_keys_name(lua, lua_gettop(lua)).bytes != NULL;
 }
 
+/* True if the table has the other form of the key. That form and its value are then on top of the stack. */
+static bool has_other_key(lua_State *lua) {
+    const bool has_form = push_other_key(lua);
+    lua_pushvalue(lua, -1);
+    return has_form && lua_rawget(lua, TABLE) != LUA_TNIL;
+}
+
 /* Lua calls __index and __newindex only for a key that the table lacks. */
 static int map_index(lua_State *lua) {
     return push_other_key(lua) && lua_rawget(lua, TABLE) != LUA_TNIL;
 }
 
 static int map_insert(lua_State *lua) {
-    if (push_other_key(lua)) {
-        lua_pushvalue(lua, -1);
-        if (lua_rawget(lua, TABLE) != LUA_TNIL) {
-            lua_copy(lua, -2, KEY);
-            gs_keys_mark(lua, TABLE, GS_MARK_MAP); /* Its integers are names, even if only 1 to n remain. */
-        }
+    if (has_other_key(lua)) {
+        lua_copy(lua, -2, KEY);
+        gs_keys_mark(lua, TABLE, GS_MARK_MAP); /* Its integers are names, even if only 1 to n remain. */
     }
     lua_settop(lua, VALUE);
     const enum gs_mark mark = gs_keys_read_mark(lua, TABLE);
@@ -186,10 +191,7 @@ static int numbered_insert(lua_State *lua) {
 
 static int map_length(lua_State *lua) {
     if (!gs_keys_push_border(lua)) {
-        size_t count = 0;
-        for (lua_pushnil(lua); lua_next(lua, TABLE) != 0; lua_pop(lua, 1)) {
-            count++;
-        }
+        const uint32_t count = gs_tables_count(lua, TABLE);
         gs_room_spend(lua, count / ENTRIES_PER_STEP);
         lua_pushinteger(lua, (lua_Integer)count);
     }
@@ -256,15 +258,6 @@ void gs_keys_push_own_mark(lua_State *lua) {
     (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &own_marks[0]);
 }
 
-/* True if the own table has the other form of the key. That form and its value are then on top of the stack. */
-static bool has_other_key(lua_State *lua, unsigned traits) {
-    if ((lua_type(lua, KEY) != LUA_TSTRING && (traits & HAS_DIGITS) == 0) || !push_other_key(lua)) {
-        return false;
-    }
-    lua_pushvalue(lua, -1);
-    return lua_rawget(lua, TABLE) != LUA_TNIL;
-}
-
 /* A table gets one warning, so that a loop over it stays fast. */
 static void warn_of_confusion(lua_State *lua, unsigned traits) {
     set_traits(lua, TABLE, traits | IS_CONFUSED);
@@ -278,13 +271,14 @@ static void warn_of_confusion(lua_State *lua, unsigned traits) {
                    digits, digits);
 }
 
-/* Like has_other_key, but only if that form stands for the key. It does not in a list that also has names, such as an
- * ordered set, or for the functions that work on the positions of a list. */
-static bool matches_other_key(lua_State *lua) {
-    const unsigned traits = read_traits(lua);
-    if (!has_other_key(lua, traits) || (lua_type(lua, KEY) == LUA_TNUMBER && is_called_by_built_in(lua))) {
-        return false;
-    }
+/* The functions that work on the positions of a list never use the other form in an own table. */
+static bool is_position(lua_State *lua) {
+    return lua_type(lua, KEY) == LUA_TNUMBER && is_called_by_built_in(lua);
+}
+
+/* True if the other form, which the own table has, stands for the key. It does not in a list that also has names, such
+ * as an ordered set. */
+static bool accepts_other_key(lua_State *lua, unsigned traits) {
     const int first = lua_rawgeti(lua, TABLE, 1);
     const bool is_ordered_set = first == LUA_TSTRING && lua_rawget(lua, TABLE) != LUA_TNIL;
     lua_pop(lua, 1);
@@ -295,35 +289,78 @@ static bool matches_other_key(lua_State *lua) {
     return true;
 }
 
+enum note { NOTE_KEEP, NOTE_SET, NOTE_CLEAR };
+
+/* Returns the note that the latest lookup of the key has found its other form, and then changes it. The registry maps a
+ * table to its notes. They count toward the script's memory, so one word holds those of 32 integers in both forms. */
+static bool exchange_note(lua_State *lua, enum note change) {
+    const int top = lua_gettop(lua);
+    int is_whole = 0;
+    const lua_Unsigned key = (lua_Unsigned)lua_tointegerx(lua, KEY, &is_whole);
+    const lua_Unsigned bit = (lua_Unsigned)is_whole << (key % 32 + (lua_type(lua, KEY) == LUA_TSTRING ? 32 : 0));
+    const char *address = (const char *)lua_topointer(lua, TABLE) + 1; /* fills.c uses the table's own address */
+    if (lua_rawgetp(lua, LUA_REGISTRYINDEX, address) == LUA_TNIL && change == NOTE_SET) {
+        lua_newtable(lua);
+        lua_copy(lua, -1, -2);
+        lua_rawsetp(lua, LUA_REGISTRYINDEX, address);
+    }
+    const bool has_word = lua_istable(lua, -1) && lua_rawgeti(lua, -1, (lua_Integer)(key / 32)) != LUA_TNIL;
+    const lua_Unsigned word = has_word ? (lua_Unsigned)lua_tointeger(lua, -1) : 0;
+    if (change == ((word & bit) != 0 ? NOTE_CLEAR : NOTE_SET)) {
+        lua_pushinteger(lua, (lua_Integer)(word ^ bit));
+        lua_rawseti(lua, top + 1, (lua_Integer)(key / 32));
+    }
+    lua_settop(lua, top);
+    return (word & bit) != 0;
+}
+
 static int own_index(lua_State *lua) {
     const int type = lua_type(lua, KEY);
     const unsigned relevant = type == LUA_TSTRING ? traits_of_key(lua, KEY, type) : read_traits(lua);
-    return (relevant & HAS_DIGITS) != 0 && matches_other_key(lua);
+    if ((relevant & HAS_DIGITS) == 0 || is_position(lua)) {
+        return 0;
+    }
+    const bool is_found =
+        has_other_key(lua) && (exchange_note(lua, NOTE_KEEP) || accepts_other_key(lua, read_traits(lua)));
+    (void)exchange_note(lua, is_found ? NOTE_SET : NOTE_CLEAR);
+    return is_found;
+}
+
+/* True if the assignment goes to the member that has_other_key has pushed. */
+static bool assigns_other_key(lua_State *lua, unsigned traits) {
+    if (!exchange_note(lua, NOTE_KEEP)) {
+        return lua_isnil(lua, VALUE) && accepts_other_key(lua, traits);
+    }
+    const bool is_move = !lua_isnil(lua, VALUE) && gs_fills_is_move(lua);
+    const bool converts = is_move && lua_rawequal(lua, -1, VALUE); /* An update would be removed with the old key. */
+    if (is_move && !converts) {
+        gs_script_warn(lua, "this updates the key's other form, which the next removal may delete: remove first");
+    }
+    return !converts;
 }
 
 static int own_insert(lua_State *lua) {
-    if (!lua_isnil(lua, VALUE)) {
-        const int type = lua_type(lua, KEY);
+    const int type = lua_type(lua, KEY);
+    const unsigned old = read_traits(lua);
+    const bool is_name = type == LUA_TSTRING && !is_top_level(lua);
+    const unsigned traits = old | traits_of_key(lua, KEY, type) | (is_name ? HAS_NAMES : 0U);
+    const bool has_other = (traits & HAS_DIGITS) != 0 && has_other_key(lua);
+    if (has_other && !is_position(lua) && assigns_other_key(lua, old)) {
+        lua_copy(lua, -2, KEY);
+    } else if (!lua_isnil(lua, VALUE)) {
         if (type == LUA_TNUMBER && lua_tointeger(lua, KEY) == 1 && lua_isinteger(lua, KEY) &&
             gs_fills_classify(lua) == GS_FILL_ID) {
             gs_fills_doubt(lua, TABLE);
         }
-        const unsigned old = read_traits(lua);
-        const bool is_name = type == LUA_TSTRING && !is_top_level(lua);
-        const unsigned traits = old | traits_of_key(lua, KEY, type) | (is_name ? HAS_NAMES : 0U);
-        if (traits == old && (traits & HAS_DIGITS) == 0) { /* the usual case, in which no key has two forms */
-            lua_rawset(lua, TABLE);
-            return 0;
-        }
-        if ((traits & HAS_DIGITS) != 0 && has_other_key(lua, old)) {
-            warn_of_confusion(lua, traits | (lua_type(lua, KEY) == LUA_TNUMBER ? IS_OUTDATED : 0U));
+        if (has_other) {
+            warn_of_confusion(lua, traits | (type == LUA_TNUMBER ? IS_OUTDATED : 0U));
         } else if (traits != old) {
             set_traits(lua, TABLE, traits);
         }
-    } else if (matches_other_key(lua)) {
-        lua_copy(lua, -2, KEY);
     }
-    lua_settop(lua, VALUE);
+    if ((traits & HAS_DIGITS) != 0) { /* Otherwise nothing was pushed. */
+        lua_settop(lua, VALUE);
+    }
     lua_rawset(lua, TABLE);
     return 0;
 }

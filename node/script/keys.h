@@ -2,7 +2,8 @@
  *
  * JSON has only string keys, and a path stores the integer 7 as "7". A key that a table lacks therefore finds the
  * member with its other form. This holds for the maps of states and arguments, for their copies, and for a script's own
- * tables. Only the latter can hold both forms, as in plain Lua, with a warning. A list of JSON has only integer keys.
+ * tables. An assignment updates the member that the latest lookup of its key has found. Without such a lookup, an own
+ * table gets both forms, as in plain Lua, with a warning. A list of JSON has only integer keys.
  *
  * A table's mark is a metatable, which a script cannot access. Private to node/script/. */
 #ifndef GS_NODE_SCRIPT_KEYS_H

@@ -4,6 +4,7 @@
 #include "node/script/proxy.h"
 #include "node/script/room.h"
 #include "node/script/syntax.h"
+#include "node/script/tables.h"
 
 #include <lauxlib.h>
 #include <stdlib.h>
@@ -276,10 +277,7 @@ static int read_result(lua_State *lua, struct gs_script_result *check_result, st
                               "it returned a %s; a check must return nothing, a string, or a list of strings",
                               gs_room_type(lua, -1));
     }
-    lua_Integer count = 0;
-    for (lua_pushnil(lua); lua_next(lua, -2) != 0; lua_pop(lua, 1)) {
-        count++;
-    }
+    const lua_Integer count = gs_tables_count(lua, lua_gettop(lua));
     for (lua_Integer i = 1; i <= count; i++) {
         lua_rawgeti(lua, -1, i);
         int error = add_violation(lua, check_result, problem);

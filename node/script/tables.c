@@ -94,9 +94,9 @@ static int compare_keys(const void *left, const void *right) {
     return 0;
 }
 
-static uint32_t count_keys(lua_State *lua) {
+uint32_t gs_tables_count(lua_State *lua, int index) {
     uint32_t count = 0;
-    for (lua_pushnil(lua); lua_next(lua, 1) != 0; lua_pop(lua, 1)) {
+    for (lua_pushnil(lua); lua_next(lua, index) != 0; lua_pop(lua, 1)) {
         count++;
     }
     return count;
@@ -118,7 +118,7 @@ static int step(lua_State *lua) {
 
 int gs_tables_pairs(lua_State *lua) {
     lua_settop(lua, 1);
-    uint32_t count = count_keys(lua);
+    uint32_t count = gs_tables_count(lua, 1);
     gs_room_spend(lua, (size_t)count * SORT_STEPS);
     struct keys *keys = lua_newuserdatauv(lua, sizeof *keys + count * sizeof *keys->key, 0);
     keys->next = 0;

@@ -8,6 +8,9 @@
 
 #include "node/script/room.h"
 
+/* Returns the number of keys in the table at the positive `index`. */
+uint32_t gs_tables_count(lua_State *lua, int index);
+
 /* Implements pairs for the table at stack index 1: pushes an iterator that takes no arguments, and returns 1. As in
  * Lua, fields may be changed or removed during the iteration. New fields are not visited. */
 int gs_tables_pairs(lua_State *lua);

@@ -4,6 +4,7 @@
 #include "node/script/fills.h"
 #include "node/script/keys.h"
 #include "node/script/proxy.h"
+#include "node/script/tables.h"
 
 #include <globalstate/map_keys.h>
 
@@ -505,12 +506,12 @@ static void copy(lua_State *lua, int index, uint32_t depth) {
     if (depth == DEPTH_MAX) {
         gs_room_fail(lua, "table.copy: value is nested too deeply, or contains itself");
     }
-    int count = 0;
-    for (lua_pushnil(lua); lua_next(lua, index) != 0; lua_pop(lua, 1)) {
-        count++;
-    }
+    const int count = (int)gs_tables_count(lua, index);
     gs_room_spend(lua, (size_t)(count + 1) * ENTRY_STEPS);
-    const bool is_list = count > 0 && lua_rawlen(lua, index) == (lua_Unsigned)count;
+    bool is_list = count > 0;
+    for (int i = 1; is_list && i <= count; i++, lua_pop(lua, 1)) { /* The length could hide a hole. */
+        is_list = lua_rawgeti(lua, index, i) != LUA_TNIL;
+    }
     const enum gs_mark mark = gs_keys_read_mark(lua, index);
     lua_createtable(lua, is_list ? count : 0, is_list ? 0 : count);
     if (mark == GS_MARK_NONE && is_list) {

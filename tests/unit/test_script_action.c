@@ -251,17 +251,11 @@ static void further_results_are_no_arguments(void **state) {
 
 static void a_nil_in_a_path_loses_no_data(void **state) {
     (void)state;
-    const char *const paths[] = {"{args.absent}",      "{'bag', args.absent}",       "{'a', 'b', 'c', args.absent}",
-                                 "{'bag', nil, nil}",  "{'bag', find(args.absent)}", "{'a', 'b', 'c', find()}",
-                                 "{find(args.absent)}"};
     char body[512];
-    for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
-        (void)snprintf(body, sizeof body,
-                       "local function find(x) local t = {1, 2} return x end\n"
-                       "ctx.change('h', 'a', {{path = '/a'}, {op = 'set', path = %s}})",
-                       paths[i]);
-        expect_error(body, "line 2: ctx.change: name");
-    }
+    assert_int_equal(gs_script_probe_lua(NULL), 0); /* It tries the other forms of a constructor. */
+    expect_error("\nctx.change('h', 'a', {{path = '/a'}, {op = 'set', path = {'bag', args.absent}}})",
+                 "line 2: ctx.change: name 2");
+    expect_error("ctx.change('h', 'a', {{op = 'set', path = {args.absent}}})", "ctx.change: name 1");
     expect_error("ctx.change('h', 'a', {{path = {'bag', nil, 'count'}}})", "path[2] is missing");
     expect_error("local p = {'bag', 'axe'} p[#p] = nil ctx.change('h', 'a', {{op = 'unset', path = p}})", "name 2");
     expect_error("ctx.change('h', 'a', {{op = 'unset', path = {}}})", "use ctx.delete");
@@ -330,6 +324,7 @@ static void a_key_finds_its_other_form_in_any_table(void **state) {
     expect("local t = {} t['10'], t['2'] = 1, 5 t[10] = nil return {t, t[2], table.copy(t)[2]}", "[{\"2\":5},5,5]");
     expect("local t = {['1'] = 1, ['0'] = 0} for _ in ipairs(t) do error('x') end table.remove(t) return t",
            "{\"0\":0,\"1\":1}");
+    expect("return table.copy({nil, 5, 6, [7] = 1})['3']", "6");
     expect("return true ^ 2", "rule_failed : line 1: attempt to perform arithmetic on a boolean value");
     assert_non_null(strstr(run("function run() {} end", "{}"), "near '{'"));
 }
@@ -345,9 +340,22 @@ static void both_forms_of_a_key_get_a_warning(void **state) {
     expect("local t = {a = 0; [7 .. ''] = 1} return t[7]", "1");
     expect("local t = {[7] = 1} t.a = 0 t['-8'] = 2 return {t['7'], t[-8.0], t[''] or t[true] or 3}", "[1,2,3]");
     expect_warning("local t = {[7] = 1} t['7'] = 2 assert(t[7] == 1)", "7 and \"7\" are two keys");
-    expect_error("local t = {['7'] = 1} t[7] = t[7] - 1 t[7] = nil ctx.create('h', {bag = t})", "bag has had a key");
+    expect_error("local t = {['7'] = 1} t[7] = 0 t[7] = nil ctx.create('h', {bag = t})", "bag has had a key");
     expect_warning("assert(args.list['1'] == nil)", "use tonumber");
     expect_warning("assert(table.copy(args.list)['1'] == nil)", "use tonumber");
+}
+
+static void an_assignment_updates_the_member_that_was_found(void **state) {
+    (void)state;
+    expect("local t = {['7'] = 2} t[7] = t[7] + 1 t[7] = t[7] + 0 return t", "{\"7\":3}");
+    expect("local t = {['7'] = 1, a = 1} t[7] = t[7] - 1 t[7] = nil return t", "{\"a\":1}");
+    expect("local t = {} t['7'] = 2 t[7] = t[7] + 1 t[1] = 1 return t[7]", "3");
+    expect("local t = {5, 6} t['2'] = t['2'] + 1 table.insert(t, t['1']) table.remove(t, 1) return t", "[7,5]");
+    expect("local t = {['7'] = 2} return {t[7], t[nil] or t[0/0] or t[t] or 0}", "[2,0]");
+    expect_warning("local t = {['1'] = 2} table.insert(t, t[1] + 1) assert(t['1'] == 2)", "two keys");
+    expect_warning("local t = {[7] = 2} t['7'] = t['7'] or t[7]\nt[7] = nil assert(next(t) == '7')", "two keys");
+    expect_warning("local t = {[7] = 2} t[7], t['7'] = nil, t['7'] assert(next(t) == '7')", "two keys");
+    expect_warning("local t = {[7] = 2} t['7'] = t['7'] + 1 t[7] = nil", "remove first");
 }
 
 static void marking_a_table_costs_no_steps(void **state) {
@@ -752,6 +760,7 @@ int main(void) {
         cmocka_unit_test(integers_are_names_in_maps),
         cmocka_unit_test(a_key_finds_its_other_form_in_any_table),
         cmocka_unit_test(both_forms_of_a_key_get_a_warning),
+        cmocka_unit_test(an_assignment_updates_the_member_that_was_found),
         cmocka_unit_test(marking_a_table_costs_no_steps),
         cmocka_unit_test(paths_that_can_lose_their_last_name_are_found),
         cmocka_unit_test(a_copy_of_an_empty_map_can_become_a_list),

@@ -48,7 +48,7 @@ PACKED_SCRIPTS = named("sql_scripts", "gold_of_a_month", "containment_in_a_month
                        "logical_decoding")
 LOCKED_OUT = named("clients", "clear_token")
 # Release 0.6 broke these programs of 0.5. They are expected failures, and must keep the results of 0.6 until a repair.
-STILL_BROKEN_ACTIONS = lua("sum_of_loot", "daily_reward_at_cap", "quest_in_set")
+STILL_BROKEN_ACTIONS = lua("daily_reward_at_cap", "quest_in_set")
 BACKUPS = named("commands", "backup DIR/backup --data-dir DIR/eu-west/data --trust-file DIR/trust --json",
                 "backup --check DIR/backup --json")
 
@@ -61,6 +61,8 @@ ALLOWANCES = (
     Allowance("0.5.0", CORRECTED, PACKED_SCRIPTS, "A partition had packed values, so that reports found nothing.",
               like="0.4.0"),
     Allowance("0.5.0", ADDED, LOCKED_OUT, "A repeated lost token gets `not_caught_up`.", like="0.4.0"),
+    Allowance("0.6.0", CORRECTED, lua("sum_of_loot"), "A sum counted the member with the key's other form twice.",
+              matches=at(r"/events/0/ops.*|.*/bag/7")),
     *(Allowance(release, ADDED, BACKUPS, "A backup reports what an earlier one has verified.",
                 matches=members("/output/0/verifiedEarlier")) for release in ("0.4.0", "0.5.0")),
 
