@@ -1,4 +1,5 @@
-"""docs/upgrading.md cannot excuse a break: each change since release 0.5 has one of the four kinds."""
+"""docs/upgrading.md cannot excuse a break: each change since release 0.5 has one of the four kinds, except for the
+ten breaks that 0.6 was released with."""
 import re
 import unittest
 
@@ -6,6 +7,7 @@ from support.releases import RELEASES, ROOT, VERSION
 
 PAGE = (ROOT / "docs/upgrading.md").read_text(encoding="utf-8")
 KINDS = ["Corrected result", "Addition", "Explicit choice", "Strict finding"]
+RELEASED_BREAKS = {"0.5": 10}
 COLUMNS = ["Was", "Is", "What to do"]
 READERS = ("Clients", "Backends", "Support tools", "Operators")
 
@@ -21,7 +23,9 @@ def rows(text):
             if line.startswith("|") and not line.startswith("|---")]
 
 
-def faults(section, number, needs_kinds):
+def faults(section, number, needs_kinds, breaks=0):
+    if sum(row[0] == "Break" for row in rows(section)) != breaks:
+        yield f"exactly {breaks} rows must be breaks"
     columns = ["Kind", *COLUMNS] if needs_kinds else COLUMNS
     for heading, text in parts(section, "###").items():
         table = rows(text)
@@ -32,7 +36,7 @@ def faults(section, number, needs_kinds):
         if needs_kinds and re.search(r"^(-|\d+\.) ", text, re.M):
             yield f"a list under '{heading}' has no kinds"
         for row in table[1:]:
-            if len(row) != len(columns) or not all(row) or (needs_kinds and row[0] not in KINDS):
+            if len(row) != len(columns) or not all(row) or (needs_kinds and row[0] not in [*KINDS, "Break"]):
                 yield f"{row} lacks a cell or one of the kinds {KINDS}"
 
 
@@ -46,11 +50,13 @@ class Upgrading(unittest.TestCase):
         for release in (each for each in RELEASES if each.version != VERSION):
             number = release.version.rsplit(".", 1)[0]
             section = self.sections["Upgrading from " + number]
-            self.assertEqual(list(faults(section, number, release.is_at_least("0.5.0"))), [])
+            breaks = RELEASED_BREAKS.get(number, 0)
+            self.assertEqual(list(faults(section, number, release.is_at_least("0.5.0"), breaks)), [])
 
     def test_faults_are_found(self):
         table = "### Clients of 0.5\n| Kind | Was | Is | What to do |\n|---|---|---|---|\n| Addition | a | b | c |\n"
         self.assertEqual(list(faults(table, "0.5", True)), [])
+        self.assertTrue(list(faults(table.replace("Addition", "Change"), "0.5", True)))
         for text in (table.replace("Addition", "Break"), table.replace("Kind | ", ""), table.replace(" b ", ""),
                      table.replace("Clients", "Others"), table + "It fails now.\n", "- It fails now.\n" + table):
             self.assertTrue(list(faults(text, "0.5", True)), text)
