@@ -11,7 +11,7 @@ struct gs_script_context {
     struct gs_script_outcome *outcome;
     struct gs_problem *problem; /* for the host's callbacks */
     uint32_t reads, doubts;
-    bool has_warned_of_keys;
+    bool has_warned_of_keys, has_warned_of_length;
     bool has_seen_integer_keys; /* The script has received an integer as the key of a map. */
     uint64_t draws;             /* The random words that the run has used. */
 };

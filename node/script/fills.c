@@ -6,7 +6,8 @@
 
 #include <string.h>
 
-/* The flags of an index, and of the line that assigns to it. */
+/* The flags of an index, and of the line that assigns to it. A line also has two flags for each gs_use: that
+ * value for a harmless use, and twice that value for another. */
 enum {
     BY_ID = 1,
     BY_KEY = 2, /* from `pairs`, which yields the integers of a map only if they are declared */
@@ -14,7 +15,7 @@ enum {
     BY_LENGTH = 8
 };
 enum { DOUBTS_MAX = 64 }; /* of a run, because each takes memory */
-enum { NAME_SLOTS = 4096, NESTING_MAX = 256 /* more than Lua accepts */ };
+enum { LOOP_TOKENS_MAX = 400, NAME_SLOTS = 4096, NESTING_MAX = 256 /* more than Lua accepts */ };
 
 struct bracket {
     int line;
@@ -49,17 +50,72 @@ static uint8_t classify_variable(struct gs_slice source, struct gs_token previou
     return gs_slice_is(gs_token_next(source, next).text, "ipairs") ? BY_POSITION : BY_KEY;
 }
 
-/* Fills `variables`. Returns the number of the last line, or 0 if the source assigns to no index. */
-static int survey(struct gs_slice source, uint8_t *variables) {
+/* If one of the `phrases` begins at `*token`, moves to its last token. Each phrase ends with "|". Its word "K" stands
+ * for `key`, "?" for any token, and "!" for the first one. */
+static bool take_phrase(struct gs_slice source, struct gs_token *token, struct gs_slice key, const char *phrases) {
+    for (const char *at = phrases; *at != '\0'; at = strchr(at, '|') + 1) {
+        for (struct gs_token each = *token;; each = gs_token_next(source, each), at++) {
+            const struct gs_slice word = gs_slice_make(at, strcspn(at, " |"));
+            if (*at != '?' && gs_slice_compare(each.text, *at == 'K' ? key : *at == '!' ? token->text : word) != 0) {
+                break;
+            }
+            at += word.length;
+            if (*at == '|') {
+                *token = each;
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* `token` is the loop's first variable. Lookups, sums and the paths of operations work with either form of a key. */
+static bool is_harmless_loop(struct gs_slice source, struct gs_token token) {
+    static const char harmless[] = "[ K ] =|[ K ]|.. K|. K|tostring ( K|local ? =|? = ! +|= { op =|{ op =|"
+                                   "insert ( ? , { op =|, path = { ? , K|, path =|, value =|, by =|";
+    const struct gs_slice key = token.text;
+    bool is_harmless = true;
+    for (int depth = 0, left = LOOP_TOKENS_MAX; left > 0; left--) {
+        token = gs_token_next(source, token);
+        depth += take_phrase(source, &token, key, "do|if|function|");
+        if (take_phrase(source, &token, key, "tonumber ( K )|tointeger ( K )|")) {
+            return true;
+        }
+        if (gs_slice_is(token.text, "end") && --depth == 0) {
+            return is_harmless;
+        }
+        is_harmless =
+            is_harmless && (take_phrase(source, &token, key, harmless) ||
+                            !take_phrase(source, &token, key, "K|=|break|goto|return|insert|\"append\"|'append'|"));
+    }
+    return false;
+}
+
+/* Returns the flag of the gs_use that begins at `previous`, or 0. */
+static uint8_t classify_use(struct gs_slice source, struct gs_token previous, struct gs_token token) {
+    if (gs_slice_is(previous.text, "#")) {
+        (void)take_phrase(source, &token, token.text, "? . ? . ?|? . ?|( ? . ? or { } )|");
+        return take_phrase(source, &token, token.text, "? <|? <=|? >|? >=|? ==|? ~=|") ? GS_USE_LENGTH
+                                                                                       : 2 * GS_USE_LENGTH;
+    }
+    const bool has_keys = gs_slice_is(previous.text, "for") && classify_variable(source, previous, token) == BY_KEY;
+    return !has_keys ? 0 : is_harmless_loop(source, token) ? GS_USE_KEYS : 2 * GS_USE_KEYS;
+}
+
+/* Fills `variables`. Returns the number of the last line, or 0 if no line needs flags. Sets `*converts` if the source
+ * converts keys outside of their loop: in a page of entries, or to sort them. */
+static int survey(struct gs_slice source, uint8_t *variables, bool *converts) {
+    bool has_flags = false;
     struct gs_token previous = {0};
-    bool assigns = false;
     for (struct gs_token token; (token = gs_token_next(source, previous)).kind != GS_TOKEN_END; previous = token) {
         if (token.kind == GS_TOKEN_WORD) {
             variables[slot_of(token.text)] |= classify_variable(source, previous, token);
+            *converts |= gs_slice_is(token.text, "tonumber") &&
+                         take_phrase(source, &token, token.text, "! ( ? . key|! ( ? ) < !|! ( ? ) > !|");
         }
-        assigns = assigns || (gs_slice_is(previous.text, "]") && gs_slice_is(token.text, "="));
+        has_flags = has_flags || *converts || take_phrase(source, &token, token.text, "] =|for|#|");
     }
-    return assigns ? previous.end_line : 0;
+    return has_flags ? previous.end_line : 0;
 }
 
 static bool is_among(struct gs_token token, const char *signs) {
@@ -82,17 +138,21 @@ static uint8_t classify_token(const uint8_t *variables, struct gs_token previous
 
 void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source) {
     uint8_t variables[NAME_SLOTS] = {0};
-    const int last_line = survey(source, variables);
+    bool converts = false;
+    const int last_line = survey(source, variables, &converts);
     if (last_line == 0) {
         return;
     }
-    uint8_t *lines = memset(lua_newuserdatauv(lua, (size_t)last_line + 1, 0), 0, (size_t)last_line + 1);
+    const size_t size = (size_t)last_line + 1;
+    uint8_t *lines = memset(lua_newuserdatauv(lua, size, 0), converts ? GS_USE_KEYS : 0, size);
     lua_setfield(lua, LUA_REGISTRYINDEX, chunk);
     struct bracket open[NESTING_MAX] = {0};
     size_t depth = 0;
     struct gs_token previous = {0};
     for (struct gs_token token;
          (token = gs_token_next(source, previous)).kind != GS_TOKEN_END && depth + 1 < NESTING_MAX; previous = token) {
+        const uint8_t use = classify_use(source, previous, token);
+        lines[token.line] |= converts && use == 2 * GS_USE_KEYS ? 0 : use;
         if (is_among(token, "([{")) {
             open[++depth] = (struct bracket){token.line, is_among(token, "[") && !is_among(previous, "{,;"), 0};
         } else if (!is_among(token, ")]}")) {
@@ -105,15 +165,24 @@ void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source) {
     }
 }
 
-enum gs_fill gs_fills_classify(lua_State *lua) {
+static unsigned read_calling_line(lua_State *lua) {
     lua_Debug caller;
     if (lua_getstack(lua, 1, &caller) == 0 || lua_getinfo(lua, "Sl", &caller) == 0 || caller.currentline <= 0) {
-        return GS_FILL_APPEND; /* a function such as table.insert */
+        return BY_LENGTH; /* a function such as table.insert */
     }
     const bool is_known = lua_getfield(lua, LUA_REGISTRYINDEX, caller.source) == LUA_TUSERDATA &&
                           (lua_Unsigned)caller.currentline < lua_rawlen(lua, -1);
     const unsigned flags = is_known ? ((const uint8_t *)lua_touserdata(lua, -1))[caller.currentline] : 0;
     lua_pop(lua, 1);
+    return flags;
+}
+
+bool gs_fills_is_harmless(lua_State *lua, enum gs_use use) {
+    return (read_calling_line(lua) & (use | (2 * use))) == use;
+}
+
+enum gs_fill gs_fills_classify(lua_State *lua) {
+    const unsigned flags = read_calling_line(lua);
     const struct gs_script_context *context = gs_room_of(lua)->context;
     const bool has_integers =
         gs_place_has_integer_keys(lua, NULL) || (context != NULL && context->has_seen_integer_keys);

@@ -1,4 +1,4 @@
-/* Tells from an action's source whether it fills a table by position or by id.
+/* Tells from an action's source whether it fills a table by position or by id, and how it uses keys and lengths.
  *
  * `list[#list + 1] = x` and `bag[item] = x` can build the same Lua table, which JSON then stores as a list. A table is
  * doubtful if it has received the key 1 as an id, or if it is the copy of a map and was not appended to. It gets a
@@ -19,6 +19,14 @@ enum gs_fill {
 
 /* Classifies the assignment that has caused the running __newindex. If its line has several, the first kind wins. */
 enum gs_fill gs_fills_classify(lua_State *lua);
+
+enum gs_use {
+    GS_USE_KEYS = 16,  /* A loop converts its keys, or depends on neither their type nor their order. */
+    GS_USE_LENGTH = 64 /* The result of `#` is only compared. */
+};
+
+/* True if the line that has called the running function has such a use, and no other use of keys or of `#`. */
+bool gs_fills_is_harmless(lua_State *lua, enum gs_use use);
 
 /* Records that the running line makes the table at `index` doubtful. */
 void gs_fills_doubt(lua_State *lua, int index);

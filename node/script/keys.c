@@ -3,6 +3,7 @@
 #include "node/script/context.h"
 #include "node/script/diagnostics.h"
 #include "node/script/fills.h"
+#include "node/script/mistakes.h"
 #include "node/script/places.h"
 
 #include <globalstate/map_keys.h>
@@ -87,12 +88,13 @@ void gs_keys_check_position(lua_State *lua, int index) {
 
 bool gs_keys_may_warn_digits(lua_State *lua) {
     const struct gs_script_context *context = gs_room_of(lua)->context;
-    return gs_script_may_warn(lua) && context->call->warns_of_keys && !context->has_warned_of_keys;
+    return gs_script_may_warn(lua) && context->call->warns_of_keys && !context->has_warned_of_keys &&
+           !gs_fills_is_harmless(lua, GS_USE_KEYS);
 }
 
 void gs_keys_check_digits(lua_State *lua, struct gs_slice name) {
     int64_t integer = 0;
-    if (gs_keys_may_warn_digits(lua) && gs_key_read_integer(name, &integer)) {
+    if (gs_key_read_integer(name, &integer) && gs_keys_may_warn_digits(lua)) {
         gs_room_of(lua)->context->has_warned_of_keys = true;
         gs_script_warn(lua,
                        "this map yields its numbers as string keys, so \"10\" precedes \"2\" and does not equal 10: "
@@ -101,8 +103,8 @@ void gs_keys_check_digits(lua_State *lua, struct gs_slice name) {
 }
 
 void gs_keys_check_copy(lua_State *lua, int index) {
-    const enum gs_mark mark = gs_keys_may_warn_digits(lua) ? gs_keys_read_mark(lua, index) : GS_MARK_NONE;
-    if (mark != GS_MARK_COPY && mark != GS_MARK_MAP) {
+    const enum gs_mark mark = gs_script_may_warn(lua) ? gs_keys_read_mark(lua, index) : GS_MARK_NONE;
+    if ((mark != GS_MARK_COPY && mark != GS_MARK_MAP) || !gs_keys_may_warn_digits(lua)) {
         return;
     }
     for (lua_pushnil(lua); lua_next(lua, index) != 0; lua_pop(lua, 1)) {
@@ -192,6 +194,7 @@ static int map_length(lua_State *lua) {
         }
         gs_room_spend(lua, count / ENTRIES_PER_STEP);
         lua_pushinteger(lua, (lua_Integer)count);
+        gs_mistakes_check_length(lua);
     }
     return 1;
 }

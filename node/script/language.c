@@ -2,6 +2,7 @@
 
 #include "node/script/keys.h"
 #include "node/script/literal.h"
+#include "node/script/mistakes.h"
 #include "node/script/proxy.h"
 #include "node/script/room.h"
 #include "node/script/tables.h"
@@ -83,7 +84,11 @@ static int table_on(lua_State *lua) {
     luaL_checktype(lua, 1, LUA_TTABLE); /* A script can call the iterator with any arguments. */
     lua_Integer index = (lua_Integer)((lua_Unsigned)lua_tointeger(lua, 2) + 1);
     lua_pushinteger(lua, index);
-    return lua_geti(lua, 1, index) == LUA_TNIL ? 1 : 2;
+    if (lua_geti(lua, 1, index) != LUA_TNIL) {
+        return 2;
+    }
+    gs_mistakes_check_ipairs(lua, 1, lua_tointeger(lua, 2), NULL);
+    return 1;
 }
 
 static int base_ipairs(lua_State *lua) {

@@ -1,7 +1,7 @@
 #include "node/script/mistakes.h"
 
 #include "node/script/context.h"
-#include "node/script/diagnostics.h"
+#include "node/script/fills.h"
 #include "node/script/keys.h"
 #include "node/script/literal.h"
 
@@ -32,10 +32,8 @@ static bool is_table(lua_State *lua, int index) {
     return lua_istable(lua, index) || lua_type(lua, index) == LUA_TUSERDATA;
 }
 
-/* True for the word with one letter added, dropped or replaced, or with two neighbors swapped. */
-static bool resembles_once(const char *name) {
-    const char *word = "once";
-    while (*word != '\0' && tolower((unsigned char)*name) == *word) {
+bool gs_mistakes_resembles(const char *name, const char *word) {
+    while (*word != '\0' && tolower((unsigned char)*name) == tolower((unsigned char)*word)) {
         name++, word++;
     }
     const char *name_rest = name + (*name != '\0');
@@ -60,7 +58,7 @@ static bool holds_part_of_change(lua_State *lua, int index, int levels) {
     lua_settop(lua, top);
     for (lua_pushnil(lua); !holds && lua_istable(lua, index) && lua_next(lua, index) != 0; lua_pop(lua, 1)) {
         gs_room_spend(lua, 1);
-        holds = lua_type(lua, top + 1) == LUA_TSTRING ? resembles_once(lua_tostring(lua, top + 1))
+        holds = lua_type(lua, top + 1) == LUA_TSTRING ? gs_mistakes_resembles(lua_tostring(lua, top + 1), "once")
                                                       : holds_part_of_change(lua, top + 2, levels - 1);
     }
     lua_settop(lua, top);
@@ -158,4 +156,43 @@ void gs_mistakes_check_paths(lua_State *lua, const struct gs_script_target *targ
         }
     }
     lua_settop(lua, top);
+}
+
+void gs_mistakes_check_length(lua_State *lua) {
+    struct gs_scripts *room = gs_room_of(lua);
+    const int64_t steps_left = room->steps_left;
+    if (!gs_script_may_warn(lua) || room->context->has_warned_of_length || gs_fills_is_harmless(lua, GS_USE_LENGTH)) {
+        return;
+    }
+    room->steps_left = GS_SCRIPT_STEPS_MAX;
+    if (lua_geti(lua, 1, lua_tointeger(lua, -1) + 1) != LUA_TNIL) {
+        room->context->has_warned_of_length = true;
+        gs_script_warn(lua, "# counts the members of this map, and the key #map + 1 is in use: search for a free key, "
+                            "or use table.insert");
+    }
+    room->steps_left = steps_left;
+    lua_pop(lua, 1);
+}
+
+void gs_mistakes_check_ipairs(lua_State *lua, int index, lua_Integer visited, lua_CFunction count) {
+    struct gs_scripts *room = gs_room_of(lua);
+    const int64_t steps_left = room->steps_left;
+    const int top = lua_gettop(lua);
+    lua_Integer members = 0;
+    if (gs_script_may_warn(lua) && count != NULL) {
+        room->steps_left = GS_SCRIPT_STEPS_MAX;
+        lua_pushcfunction(lua, count);
+        lua_pushvalue(lua, index);
+        lua_call(lua, 1, 1);
+        members = lua_tointeger(lua, -1);
+        room->steps_left = steps_left;
+    } else if (gs_script_may_warn(lua) && gs_keys_read_mark(lua, index) > GS_MARK_LIST) {
+        for (lua_pushnil(lua); members <= visited && lua_next(lua, index) != 0; lua_pop(lua, 1)) {
+            members++;
+        }
+    }
+    lua_settop(lua, top);
+    if (members > visited) {
+        gs_script_warn(lua, "ipairs skips members of this map, because its keys are not 1 to n: use pairs");
+    }
 }

@@ -1,5 +1,5 @@
-/* Input to `ctx` that is probably a mistake, but that correct code can have too: a surplus argument, and a path whose
- * last name is nil. It ends the run only if data would be lost, and otherwise gets a warning.
+/* Code that is probably a mistake, but can be correct too: a surplus argument, a path whose last name is nil, and a map
+ * that is used like a list. It ends the run only if data would be lost, and otherwise gets a warning.
  *
  * The functions that take a target may pause the run, so the stack must hold only the arguments of the running function
  * of `ctx`. Private to node/script/. */
@@ -22,5 +22,14 @@ void gs_mistakes_check_deletion(lua_State *lua, const struct gs_script_target *t
  */
 void gs_mistakes_check_paths(lua_State *lua, const struct gs_script_target *target, int list, struct gs_slice ops);
 void gs_mistakes_check_entries_path(lua_State *lua, int path);
+
+/* Warns if the map at stack index 1 has the key after its length, which is on top of the stack. It costs no steps. */
+void gs_mistakes_check_length(lua_State *lua);
+/* Warns if ipairs has ended after `visited` members of a map that has more. `count` returns the length of a proxy, and
+ * is NULL for a table. It costs no steps. */
+void gs_mistakes_check_ipairs(lua_State *lua, int index, lua_Integer visited, lua_CFunction count);
+
+/* True for the word with one letter added, dropped or replaced, or with two neighbors swapped. */
+bool gs_mistakes_resembles(const char *name, const char *word);
 
 #endif

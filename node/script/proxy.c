@@ -2,6 +2,7 @@
 
 #include "node/script/diagnostics.h"
 #include "node/script/keys.h"
+#include "node/script/mistakes.h"
 #include "node/script/tables.h"
 
 #include <globalstate/json.h>
@@ -60,7 +61,7 @@ struct walk {
 struct batched_walk {
     struct walk walk;
     struct gs_slice batch; /* the rest of what the source's `values` has yielded */
-    bool is_visible;       /* the script receives the keys as they are stored */
+    bool is_visible;       /* the script receives the keys as they are stored, and none was a number yet */
 };
 
 static struct gs_reader reader_at(const struct seen *seen, const uint8_t *at) {
@@ -665,7 +666,14 @@ static int action_index(lua_State *lua) {
 
 static int action_length(lua_State *lua) {
     const struct seen *seen = lua_touserdata(lua, 1);
-    return !seen->is_list && gs_keys_push_border(lua) ? 1 : seen_length(lua);
+    if (seen->is_list) {
+        return seen_length(lua);
+    }
+    if (!gs_keys_push_border(lua)) {
+        (void)seen_length(lua);
+        gs_mistakes_check_length(lua);
+    }
+    return 1;
 }
 
 /* A small map is a value or has a source, depending on how the action has reached it. */
@@ -726,7 +734,8 @@ static int action_walk_on(lua_State *lua) {
         lua_pushinteger(lua, (lua_Integer)walk->index + 1);
     } else {
         lua_pushlstring(lua, (const char *)name.bytes, name.length);
-        if (name.length > 0 && name.bytes[0] <= '9' && loop->is_visible) {
+        if (name.length > 0 && name.bytes[0] <= '9' && loop->is_visible && gs_key_read_integer(name, &(int64_t){0})) {
+            loop->is_visible = false;
             gs_keys_check_digits(lua, name);
         }
     }
@@ -869,6 +878,7 @@ static int number_on(lua_State *lua) {
     const lua_Integer key = lua_tointeger(lua, lua_upvalueindex(2)) + 1;
     lua_pushinteger(lua, key);
     if (lua_geti(lua, lua_upvalueindex(1), key) == LUA_TNIL) {
+        gs_mistakes_check_ipairs(lua, lua_upvalueindex(1), key - 1, seen_length);
         return 1;
     }
     lua_copy(lua, -2, lua_upvalueindex(2));

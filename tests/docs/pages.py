@@ -35,6 +35,7 @@ SETTLE_SECONDS = 20
 ALONE = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"]  # what a page starts ends with it
 NOBODY = 65534
 BLOCK = re.compile(r"^```(\w*)[^\n]*\n(.*?)^```$", re.S | re.M)
+LUA_WARNING = re.compile(r'warning: \S+\.(lua|json):\d|"warning": *"(line|library) ')
 WRITES = re.compile(r"-X|--json|-d |--data|serve|keygen|token|erase|retire|decide|haproxy")
 
 
@@ -163,6 +164,8 @@ def play(run, place, commands, promised, show):
         print(f"\n{place}: status {status}\n{commands}→\n{said}")
     elif status != 0:
         raise AssertionError(f"{place}: ended with {status}\n{commands}{said}")
+    elif LUA_WARNING.search(said) and "warning" not in promise:
+        raise AssertionError(f"{place}: the page does not show this warning\n{said}")
     elif not fits(promise, said):
         raise AssertionError(f"{place}: the page promises\n{promise}\nand the answer is\n{said}")
 

@@ -13,6 +13,7 @@
 #include "node/cli/backend/schema_text.h"
 #include "node/cli/backend/schema_timers.h"
 #include "node/cli/command_line.h"
+#include "node/model/action.h"
 
 #include <globalstate/delta.h>
 
@@ -190,6 +191,30 @@ static int list_removed(const struct gs_deployment *deployment, struct gs_schema
     return error == 0 ? 0 : gs_cli_fail("schema", "out of memory");
 }
 
+/* The node applies these limits when it switches to a revision, which a dry run does not request. */
+static int check_counts(const struct gs_deployment *deployment) {
+    const struct gs_schema_folder *folder = deployment->folder;
+    const struct gs_schema_folder *stored = deployment->stored;
+    uint32_t actions = 0;
+    uint32_t tables = folder->table_count;
+    for (uint32_t i = 0; i < folder->count; i++) {
+        actions += folder->files[i].kind == GS_FILE_ACTION;
+    }
+    for (uint32_t i = 0; !deployment->is_exclusive && i < stored->count; i++) {
+        actions += stored->files[i].kind == GS_FILE_ACTION && gs_schema_folder_find(folder, &stored->files[i]) == NULL;
+    }
+    for (uint32_t i = 0; !deployment->is_exclusive && i < stored->table_count; i++) {
+        tables += gs_schema_folder_find_table(folder, stored->tables[i].name) == NULL;
+    }
+    if (stored->has_revisions && tables > GS_REVISION_TABLES_MAX) {
+        return gs_cli_fail("schema", "there would be more than %d tables, which is the maximum",
+                           GS_REVISION_TABLES_MAX);
+    }
+    return actions <= GS_ACTIONS_MAX
+               ? 0
+               : gs_cli_fail("schema", "there would be more than %d actions, which is the maximum", GS_ACTIONS_MAX);
+}
+
 static int plan_shard(struct gs_schema_session *session, struct target *target) {
     struct gs_deployment *deployment = &target->deployment;
     const struct gs_schema_folder *folder = deployment->folder;
@@ -207,6 +232,7 @@ static int plan_shard(struct gs_schema_session *session, struct target *target) 
             gs_print_to(stderr, "note: data/ is ignored, because tables require " GS_REVISION_NEEDS "\n");
         }
     }
+    status = status == 0 && session->is_dry_run ? check_counts(deployment) : status;
     status = status == 0 && deployment->is_exclusive ? list_removed(deployment, &target->removed) : status;
     for (uint32_t i = 0; i < folder->count && status == 0; i++) {
         status = gs_revision_file_differs(stored, &folder->files[i])

@@ -1,6 +1,7 @@
 #include "node/cli/backend/schema_catalog.h"
 
 #include "node/base/items.h"
+#include "node/core/rules/rules.h"
 
 #include <globalstate/map_keys.h>
 #include <globalstate/traits.h>
@@ -26,7 +27,7 @@ struct known_columns {
 struct catalog {
     const struct gs_schema_folder *folder;
     struct known_columns *known;
-    struct gs_schema schemas[]; /* for each file; zeroed unless it is a valid type */
+    struct gs_rules rules[]; /* for each file; zeroed unless it is a valid type */
 };
 
 /* Compares the first `depth` names. A computed name matches a declared one only if it `may_be_any`. */
@@ -62,19 +63,19 @@ static bool allows(const struct gs_schema *schema, const struct gs_path *path) {
     return is_allowed;
 }
 
-/* A type without a file has the zeroed schema. */
-static const struct gs_schema *find_schema(const struct catalog *catalog, struct gs_slice type) {
-    static const struct gs_schema none = {0};
+/* A type without a file has the zeroed rules. */
+static const struct gs_rules *find_rules(const struct catalog *catalog, struct gs_slice type) {
+    static const struct gs_rules none = {0};
     for (uint32_t i = 0; i < catalog->folder->count && catalog->folder->files[i].kind == GS_FILE_TYPE; i++) {
         if (gs_slice_is(type, catalog->folder->files[i].name)) {
-            return &catalog->schemas[i];
+            return &catalog->rules[i];
         }
     }
     return &none;
 }
 
 static bool lacks_field(const void *context, struct gs_slice type, const struct gs_path *path) {
-    return !allows(find_schema(context, type), path);
+    return !allows(&find_rules(context, type)->schema, path);
 }
 
 static bool has_computed_name(const struct gs_path *path) {
@@ -86,7 +87,7 @@ static bool has_computed_name(const struct gs_path *path) {
 }
 
 static enum gs_lint_type type_of_field(const void *context, struct gs_slice type, const struct gs_path *path) {
-    const struct gs_schema *schema = find_schema(context, type);
+    const struct gs_schema *schema = &find_rules(context, type)->schema;
     if (path->depth == 0) {
         return GS_LINT_UNKNOWN;
     }
@@ -101,8 +102,33 @@ static enum gs_lint_type type_of_field(const void *context, struct gs_slice type
     if (rule == NULL || rule->type == GS_TYPE_MAP) {
         return GS_LINT_MAP;
     }
-    return rule->value == GS_SCHEMA_INTEGER && !gs_type_has((int)rule->type, GS_TRAIT_COLLECTION) ? GS_LINT_NUMBER
-                                                                                                  : GS_LINT_UNKNOWN;
+    if (gs_type_has((int)rule->type, GS_TRAIT_COLLECTION)) {
+        return gs_type_has((int)rule->type, GS_TRAIT_ROSTER) ? GS_LINT_SET : GS_LINT_LIST;
+    }
+    return gs_schema_catalog_scalar(rule);
+}
+
+enum gs_lint_type gs_schema_catalog_scalar(const struct gs_schema_field *rule) {
+    return rule->value == GS_SCHEMA_INTEGER  ? GS_LINT_NUMBER
+           : rule->value == GS_SCHEMA_STRING ? GS_LINT_STRING
+                                             : GS_LINT_UNKNOWN;
+}
+
+static uint32_t find_roster(const void *context, struct gs_slice type, const struct gs_path *path) {
+    const struct gs_rules *rules = find_rules(context, type);
+    for (uint32_t i = 0; !rules->at_home && i <= rules->access.write_count; i++) {
+        const struct gs_access_list *list = i == 0 ? &rules->access.read : &rules->access.writes[i - 1].who;
+        for (uint32_t j = 0; j < list->field_count; j++) {
+            const struct gs_path *map = &list->fields[j];
+            const struct gs_schema_field *rule = gs_schema_find(&rules->schema, map);
+            const struct gs_schema_field roster = {.path = *map, .rename = rule != NULL ? rule->rename : NULL};
+            if ((rule == NULL || rule->type == GS_TYPE_MAP) && map->depth <= path->depth &&
+                matches(&roster, path, map->depth, false)) {
+                return map->depth;
+            }
+        }
+    }
+    return 0;
 }
 
 /* A table without rows is still to be filled, and a JSON file then names no columns. */
@@ -161,7 +187,10 @@ static bool lacks_row(const void *context, struct gs_slice name, struct gs_slice
 
 static enum gs_lint_type type_of_cell(struct gs_slice cell) {
     const enum gs_kind kind = gs_value_kind(cell);
-    return kind == GS_KIND_INT ? GS_LINT_NUMBER : kind == GS_KIND_MAP ? GS_LINT_MAP : GS_LINT_UNKNOWN;
+    return kind == GS_KIND_INT   ? GS_LINT_NUMBER
+           : kind == GS_KIND_MAP ? GS_LINT_MAP
+           : kind == GS_KIND_STR ? GS_LINT_STRING
+                                 : GS_LINT_UNKNOWN;
 }
 
 /* All cells that are not empty must agree on the type. */
@@ -218,7 +247,7 @@ static uint32_t count_sequence(const void *context, struct gs_slice name) {
 
 int gs_schema_catalog_make(const struct gs_schema_folder *folder, struct gs_arena *arena,
                            struct gs_lint_catalog *ret_catalog) {
-    struct catalog *catalog = gs_arena_alloc(arena, sizeof *catalog + (folder->count * sizeof *catalog->schemas));
+    struct catalog *catalog = gs_arena_alloc(arena, sizeof *catalog + (folder->count * sizeof *catalog->rules));
     struct known_columns *known = gs_arena_alloc(arena, sizeof *known);
     if (catalog == NULL || known == NULL) {
         return GS_ENOMEM;
@@ -229,13 +258,15 @@ int gs_schema_catalog_make(const struct gs_schema_folder *folder, struct gs_aren
     for (uint32_t i = 0; i < folder->count; i++) {
         const struct gs_schema_file *file = &folder->files[i];
         struct gs_problem problem = {0};
-        catalog->schemas[i] = (struct gs_schema){0};
-        if (file->kind == GS_FILE_TYPE && file->error == NULL &&
-            gs_schema_read(file->definition, arena, &catalog->schemas[i], &problem) == GS_ENOMEM) {
+        struct gs_rules rules = {0};
+        const bool is_type = file->kind == GS_FILE_TYPE && file->error == NULL;
+        const int error = is_type ? gs_rules_read(file->definition, arena, &rules, &problem) : 0;
+        catalog->rules[i] = error == 0 ? rules : (struct gs_rules){0};
+        if (error == GS_ENOMEM) {
             return GS_ENOMEM;
         }
     }
-    *ret_catalog = (struct gs_lint_catalog){lacks_field,    lacks_column,   lacks_row, type_of_field,
-                                            type_of_column, count_sequence, catalog};
+    *ret_catalog = (struct gs_lint_catalog){lacks_field,    lacks_column,   lacks_row,   type_of_field,
+                                            type_of_column, count_sequence, find_roster, catalog};
     return 0;
 }

@@ -185,9 +185,9 @@ static int describe(const struct gs_declaration *declaration, bool is_for_player
     const uint32_t count = declaration->count;
     argument->name = declaration->rule.declared;
     argument->magnitude = is_for_players ? range_of(&declaration->rule) : 0;
-    argument->type = declaration->kinds == GS_DECLARES_OBJECT                                  ? GS_LINT_MAP
-                     : declaration->kinds == 0 && declaration->rule.value == GS_SCHEMA_INTEGER ? GS_LINT_NUMBER
-                                                                                               : GS_LINT_UNKNOWN;
+    argument->type = declaration->kinds == GS_DECLARES_OBJECT ? GS_LINT_MAP
+                     : declaration->kinds == 0                ? gs_schema_catalog_scalar(&declaration->rule)
+                                                              : GS_LINT_UNKNOWN;
     argument->is_required = declaration->rule.required;
     argument->is_closed = declaration->is_closed;
     argument->count = count;
@@ -213,10 +213,14 @@ static int describe(const struct gs_declaration *declaration, bool is_for_player
 
 static int lint_source(struct linter *linter, const struct gs_schema_file *file, struct gs_lint *lint) {
     struct gs_schema_folder *folder = linter->folder;
+    static const struct gs_lint_finding incomplete = {
+        .line = 1,
+        .text = "the analysis is incomplete, because it has reached its limit of work; simplify the code, or add \"-- "
+                "strict: accept\" to this line"};
     lint->catalog = &linter->catalog;
     int error = gs_script_lint(linter->scripts, lint, &linter->arena);
-    for (uint32_t i = 0; i < lint->finding_count && error == 0; i++) {
-        const struct gs_lint_finding *finding = &lint->findings[i];
+    for (uint32_t i = 0; i < lint->finding_count + lint->is_incomplete && error == 0; i++) {
+        const struct gs_lint_finding *finding = i < lint->finding_count ? &lint->findings[i] : &incomplete;
         const bool is_library = finding->library.length > 0;
         char path[PATH_MAX];
         if (gs_schema_folder_path(linter->directory, is_library ? GS_FILE_LIBRARY : file->kind,

@@ -1,3 +1,4 @@
+#define _GNU_SOURCE /* memmem */
 #include "node/cli/backend/schema_type_lint.h"
 
 #include "node/base/items.h"
@@ -5,6 +6,9 @@
 #include "node/script/tokens.h"
 
 #include <globalstate/delta.h>
+
+#include <stdio.h>
+#include <string.h>
 
 /* Removes the first segment of a JSON Pointer, and returns it with its slash. */
 static struct gs_slice take_segment(struct gs_slice *pointer) {
@@ -43,16 +47,27 @@ static bool limits_only_length(struct gs_slice field) {
            gs_map_get(field, "transitions").length == 0;
 }
 
-static int warn_of_register(const char *json, struct gs_slice name, struct gs_schema_folder *folder) {
+/* JSON has no comments, so the type's check accepts the rule. */
+static bool requires_below_wildcard(struct gs_slice name, struct gs_slice field, struct gs_slice check) {
+    char mark[PATH_MAX];
+    (void)snprintf(mark, sizeof mark, "-- strict: accept %.*s", (int)name.length, (const char *)name.bytes);
+    bool has_wildcard = false;
+    while (!has_wildcard && name.length > 0) {
+        has_wildcard = gs_slice_is(take_segment(&name), "/*");
+    }
+    return has_wildcard && gs_item_is_true(gs_map_get(field, "required")) &&
+           (check.length == 0 || memmem(check.bytes, check.length, mark, strlen(mark)) == NULL);
+}
+
+static int warn_of_field(const char *json, const char *before, struct gs_slice name, const char *after,
+                         struct gs_schema_folder *folder) {
     struct gs_buffer pointer = {0};
     gs_buffer_text(&pointer, "/fields");
     gs_path_write(&(struct gs_path){.depth = 1, .names = &name}, &pointer);
     const unsigned long line = gs_schema_locate_member(json, gs_contents_of(&pointer));
     gs_buffer_close(&pointer);
-    return gs_schema_folder_say(folder, &folder->traps,
-                                "%s:%lu: a player can set %.*s to a number, a boolean or a short array despite "
-                                "\"maxLength\"; add \"value\":\"string\", or \"maxBytes\" if that is intended",
-                                json, line, (int)name.length, (const char *)name.bytes);
+    return gs_schema_folder_say(folder, &folder->traps, "%s:%lu: %s %.*s %s", json, line, before, (int)name.length,
+                                (const char *)name.bytes, after);
 }
 
 /* Returns the line on which a check names the operation `delete`, or 0 if it also names `update`. */
@@ -86,7 +101,16 @@ int gs_schema_type_lint(const char *directory, const struct gs_schema_file *type
          error == 0 && gs_items_next(&field);) {
         has_log = has_log || gs_slice_is(gs_map_text(field.value, "type"), "log");
         if (limits_only_length(field.value) && players_may_set(type->definition, field.name)) {
-            error = warn_of_register(json, field.name, folder);
+            error = warn_of_field(json, "a player can set", field.name,
+                                  "to a number, a boolean or a short array despite \"maxLength\"; add "
+                                  "\"value\":\"string\", or \"maxBytes\" if that is intended",
+                                  folder);
+        }
+        if (error == 0 && requires_below_wildcard(field.name, field.value, gs_map_text(type->definition, "check"))) {
+            error = warn_of_field(json, "\"required\" on", field.name,
+                                  "accepts an entry without that field, and forbids removing an entry with it; test "
+                                  "the field in the type's check, or add \"-- strict: accept PATH\" there",
+                                  folder);
         }
     }
     const int line = has_log ? find_lone_delete(gs_map_text(type->definition, "check")) : 0;

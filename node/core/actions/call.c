@@ -174,6 +174,7 @@ static int run_function(struct gs_action_run *run, struct gs_slice *args, struct
     const int error = invoke(run, NULL, args, &outcome, problem);
     call->output = outcome.output;
     call->traceback = outcome.traceback;
+    run->has_copied = outcome.has_copied;
     if (error <= 0 && gs_action_run_warn_for_sandbox(run, outcome.warning) != 0) {
         return GS_ENOMEM;
     }

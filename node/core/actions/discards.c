@@ -8,10 +8,11 @@
 #include <globalstate/timers.h>
 
 enum { COMPARED_BYTES_MAX = 1024 * 1024 /* of one run; beyond it, a replaced operation only gets a warning */ };
+enum { COMPARED_PATHS_MAX = 50000 /* of one run, in the search for a repeated unset */ };
 
-/* The position of an operation with a name, and those of the list that ctx.change received it in. */
+/* The position of an operation with a name, and the end of the list that ctx.change received it in. */
 struct gs_named_op {
-    uint32_t index, list_start, list_end;
+    uint32_t index, list_end;
 };
 
 enum effect { KEPT, DOUBTFUL, LOST };
@@ -32,7 +33,7 @@ int gs_discards_watch(struct gs_action_run *run, struct gs_action_target *target
                               sizeof *target->watched) != 0) {
                 return GS_ENOMEM;
             }
-            target->watched[target->watched_count++] = (struct gs_named_op){i, end - count, end};
+            target->watched[target->watched_count++] = (struct gs_named_op){i, end};
         }
     }
     return 0;
@@ -111,7 +112,7 @@ static enum effect judge(const struct gs_op *op, const struct field *field, size
         if (by == 0 || gain == field->added || gain == by) {
             return KEPT;
         }
-        return gain == field->added - by || gain == 0 || number_of(field->last) == 0 ? LOST : DOUBTFUL;
+        return gain == field->added - by || gain == 0 ? LOST : DOUBTFUL;
     case GS_OP_SET:
         return judge_value(field->old, op->value, field->last, bytes);
     case GS_OP_UNSET:
@@ -161,35 +162,29 @@ static int trace_field(struct gs_action_run *run, const struct gs_action_target 
     return stored->failed;
 }
 
-/* A copy that was made too early is no reset: it has the old value, or one that was computed from it. */
-static bool is_reset(const struct gs_op *named, const struct gs_op *later, const struct field *field) {
-    return later->kind == GS_OP_UNSET || (gs_slice_compare(field->last, field->old) != 0 &&
-                                          (later->path.depth == named->path.depth || field->last.length == 0));
-}
-
-static bool writes_elsewhere(const struct gs_action_run *run, const struct gs_action_target *target,
-                             struct gs_named_op named, const struct gs_op *later) {
-    bool writes = run->change_count > 1;
-    for (uint32_t i = 0; !writes && i < target->change->op_count; i++) {
-        const struct gs_op *op = &target->change->ops[i];
-        writes = (i < named.list_start || i >= named.list_end) && is_write(op) && !is_within(&op->path, &later->path);
+/* False if `later` names the field itself, removes it, or sets its parent to a new empty table. */
+static bool saves_copy(const struct gs_action_run *run, const struct gs_op *named, const struct gs_op *later,
+                       const struct field *field) {
+    const bool restores = gs_slice_compare(field->last, field->old) == 0;
+    if (later->kind != GS_OP_SET || (gs_items_of(later->value).left == 0 && !run->has_copied)) {
+        return false;
     }
-    return writes;
+    return later->path.depth < named->path.depth ? restores || field->last.length > 0
+                                                 : later->path.depth == 0 && (restores || run->change_count == 1);
 }
 
+/* Without `failure`, it only warns. */
 static int report(const struct gs_action_run *run, const struct gs_action_target *target, const struct gs_op *op,
-                  bool fails, struct gs_problem *problem) {
+                  const char *fault, const char *advice, struct gs_problem *failure) {
     const struct gs_slice type = target->key.aggregate_type;
     struct gs_buffer path = {0};
     struct gs_problem warning;
     gs_path_write(&op->path, &path);
-    (void)gs_problem_set(
-        fails ? problem : &warning, GS_ECHECK, "",
-        "a later set, unset or deletion %s the change with \"once\" of %.*s%.*s: make that change last",
-        fails ? "would discard" : "replaces", (int)type.length, (const char *)type.bytes, (int)path.length,
-        path.length > 0 ? (const char *)path.bytes : "");
+    (void)gs_problem_set(failure != NULL ? failure : &warning, GS_ECHECK, "", "%s %.*s%.*s: %s", fault,
+                         (int)type.length, (const char *)type.bytes, (int)path.length,
+                         path.length > 0 ? (const char *)path.bytes : "", advice);
     gs_buffer_close(&path);
-    return fails ? GS_ECHECK : gs_action_run_warn(run, gs_characters_of(warning.detail));
+    return failure != NULL ? GS_ECHECK : gs_action_run_warn(run, gs_characters_of(warning.detail));
 }
 
 static int check_op(struct gs_action_run *run, const struct gs_action_target *target, struct gs_named_op named,
@@ -205,30 +200,49 @@ static int check_op(struct gs_action_run *run, const struct gs_action_target *ta
     if (later == named.index || !is_write(op) || (later < named.list_end && !saves)) {
         return 0;
     }
-    if (*bytes > COMPARED_BYTES_MAX) {
-        return report(run, target, op, false, problem);
-    }
     struct gs_buffer stored = {0};
-    struct field field;
-    int error = trace_field(run, target, named.index, later, &stored, &field);
+    struct field field = {0};
+    const bool compares = *bytes <= COMPARED_BYTES_MAX;
+    int error = compares ? trace_field(run, target, named.index, later, &stored, &field) : 0;
     *bytes += stored.length + ops[later].value.length + target->change->op_count;
-    const enum effect effect = error == 0 ? judge(op, &field, bytes) : KEPT;
+    const enum effect effect = error != 0 ? KEPT : compares ? judge(op, &field, bytes) : DOUBTFUL;
     if (effect != KEPT) {
-        const bool may_be_meant =
-            is_reset(op, &ops[later], &field) && writes_elsewhere(run, target, named, &ops[later]);
-        error = report(run, target, op, effect == LOST && !may_be_meant, problem);
+        const bool fails = effect == LOST && saves_copy(run, op, &ops[later], &field);
+        error = report(run, target, op,
+                       fails ? "a later set would discard the change with \"once\" of"
+                             : "a later set, unset or deletion replaces the change with \"once\" of",
+                       "make that change last", fails ? problem : NULL);
     }
     gs_buffer_close(&stored);
     return error;
 }
 
+/* An action still sees an item that it has removed, so a list that names the item twice can sell it twice. */
+static int check_unsets(const struct gs_action_run *run, const struct gs_action_target *target, size_t *paths) {
+    const struct gs_op *ops = target->change->ops;
+    for (uint32_t i = 1; i < target->change->op_count && *paths < COMPARED_PATHS_MAX; i++) {
+        const struct gs_path *path = &ops[i].path;
+        bool searches = ops[i].kind == GS_OP_UNSET && is_write(&ops[i]);
+        for (const struct gs_op *op = &ops[i]; searches && op != ops; ++*paths) {
+            op--;
+            searches = !(is_within(&op->path, path) || replaces(op, path)) || !is_write(op);
+            if (!searches && op->kind == GS_OP_UNSET && op->path.depth == path->depth) {
+                return report(run, target, op, "the call repeats the unset of", "test for duplicate ids", NULL);
+            }
+        }
+    }
+    return 0;
+}
+
 int gs_discards_check(struct gs_action_run *run, struct gs_problem *problem) {
     size_t bytes = 0;
+    size_t paths = 0;
     int error = 0;
     for (const struct gs_action_target *target = run->targets; target != NULL; target = target->next) {
         for (uint32_t i = 0; i < target->watched_count && error == 0; i++) {
             error = check_op(run, target, target->watched[i], &bytes, problem);
         }
+        error = error != 0 || target->change == NULL ? error : check_unsets(run, target, &paths);
     }
     return error;
 }

@@ -1,9 +1,7 @@
-/* Keeps a call from using a `once` name whose operations a later `set`, `unset` or deletion of that call discards.
+/* Finds the operations with a `once` name whose effect a later `set`, `unset` or deletion of the same call replaces.
  *
- * The value that replaces the field decides. If it has the operation's effect, nothing is lost. Otherwise the call
- * fails, with two exceptions that correct code needs, and that get a warning:
- * - The value has a part of the effect, as with an upper limit.
- * - The call resets the field and also writes something else, as when the tenth stamp becomes a prize. */
+ * The call fails only if a saved copy of the state or of a parent map discards the effect. Any other replacement, such
+ * as a cap or a reset, gets a warning. So does a repeated `unset`. */
 #ifndef GS_NODE_CORE_ACTIONS_DISCARDS_H
 #define GS_NODE_CORE_ACTIONS_DISCARDS_H
 

@@ -46,6 +46,7 @@ struct gs_action_run {
     uint32_t change_count, op_count, created_count;
     uint64_t steps;          /* the cost of the host's work that the sandbox has not charged yet */
     bool has_started;        /* the action exists and its arguments are valid */
+    bool has_copied;         /* the function has called table.copy */
     uint32_t function_steps; /* the cost of the function, once it has succeeded */
 };
 

@@ -10,6 +10,7 @@
 #include "node/script/analysis/path_lint.h"
 #include "node/script/context.h"
 #include "node/script/language.h"
+#include "node/script/mistakes.h"
 #include "node/script/tokens.h"
 
 #include <globalstate/codec.h>
@@ -76,7 +77,7 @@ struct definition {
 };
 
 struct question {
-    enum { TYPE_OF_GLOBAL, TYPE_OF_LIBRARY, TYPE_OF_MEMBER, IS_DEFINED, DECLARED_KEYS } topic;
+    enum { TYPE_OF_GLOBAL, TYPE_OF_LIBRARY, TYPE_OF_MEMBER, IS_DEFINED, IS_MISSPELLED, DECLARED_KEYS } topic;
     enum kind kind; /* of the table */
     struct gs_slice table, name;
     int answer;
@@ -253,7 +254,23 @@ static int type_of_member(lua_State *lua, struct value table, struct gs_slice na
     return type;
 }
 
+/* Short names, and names that end with a digit, often differ in one character on purpose. */
+static bool resembles_member(lua_State *lua, struct gs_slice library, struct gs_slice name) {
+    const char *text = lua_pushlstring(lua, (const char *)name.bytes, name.length);
+    const int top = lua_gettop(lua);
+    bool resembles = false;
+    (void)push_library(lua, library);
+    for (lua_pushnil(lua); lua_istable(lua, top + 1) && !resembles && lua_next(lua, top + 1) != 0; lua_pop(lua, 1)) {
+        resembles = lua_type(lua, -2) == LUA_TSTRING && gs_mistakes_resembles(text, lua_tostring(lua, -2));
+    }
+    lua_settop(lua, top - 1);
+    return resembles && name.length > 3 && text[name.length - 1] > '9';
+}
+
 static int answer(const struct parser *parser, const struct question *question) {
+    if (question->topic == IS_MISSPELLED) {
+        return resembles_member(parser->lua, question->table, question->name);
+    }
     if (question->topic == IS_DEFINED) {
         return has_definition(parser, question->table, question->name);
     }
@@ -300,6 +317,17 @@ static bool is_unset(void *parser, struct gs_slice field, bool unsets) {
         add_definition(parser, (struct definition){.table = NAME("/"), .name = field});
     }
     return unsets || is_defined(parser, NAME("/"), field);
+}
+
+/* Records the operand of `not`, `or` or `==`, if it is an entry of a state's map. */
+static void note_test(struct parser *parser, struct gs_shape entry) {
+    if (entry.kind == GS_SHAPE_STATE && entry.depth > 1) {
+        define(parser, NAME("?"), entry.names[entry.depth - 2]);
+    }
+}
+
+static bool is_tested(void *parser, struct gs_slice map) {
+    return is_defined(parser, NAME("?"), map);
 }
 
 static enum gs_lint_keys declared_keys(void *parser) {
@@ -396,9 +424,10 @@ static struct value value_of(struct gs_lint_argument *argument) {
     return (struct value){.kind = magnitude > 0 ? INTEGER : UNKNOWN,
                           .magnitude = magnitude,
                           .argument = argument,
-                          .shape.kind = type == GS_LINT_NUMBER ? GS_SHAPE_ID
-                                        : type == GS_LINT_MAP  ? GS_SHAPE_OBJECT
-                                                               : GS_SHAPE_UNKNOWN};
+                          .shape.kind = type == GS_LINT_NUMBER   ? GS_SHAPE_ID
+                                        : type == GS_LINT_MAP    ? GS_SHAPE_OBJECT
+                                        : type == GS_LINT_STRING ? GS_SHAPE_STRING
+                                                                 : GS_SHAPE_INPUT};
 }
 
 /* Reads a member of `args`, or of a part of it. An empty `name` is computed. */
@@ -434,7 +463,8 @@ static struct value read_context_member(struct gs_slice name) {
                 .kind = functions[i].kind, .name = NAME("ctx"), .function = name, .arity = functions[i].arity};
         }
     }
-    return (struct value){.name = NAME("ctx")};
+    const bool is_string = gs_slice_is(name, "player") || gs_slice_is(name, "actor") || gs_slice_is(name, "region");
+    return (struct value){.name = NAME("ctx"), .shape.kind = is_string ? GS_SHAPE_STRING : GS_SHAPE_UNKNOWN};
 }
 
 static bool is_at_call(const struct parser *parser) {
@@ -454,27 +484,31 @@ static struct value read_member(struct parser *parser, struct value table, struc
         return read_argument(parser, table.kind == ARGUMENTS ? &parser->lint->arguments : table.argument, name, line);
     }
     const bool is_context = table.kind == CONTEXT || table.kind == PROBABLE_CONTEXT;
-    /* A library's data may be optional, but a function that the code calls is not. */
-    if (name.length == 0 ||
-        !(is_context || table.kind == BUILT_IN_TABLE || (table.kind == LIBRARY && is_at_call(parser)))) {
+    if (name.length == 0 || !(is_context || table.kind == BUILT_IN_TABLE || table.kind == LIBRARY)) {
         return (struct value){0};
     }
     const int type =
         ask(parser, (struct question){.topic = TYPE_OF_MEMBER, .kind = table.kind, .table = table.name, .name = name});
-    if (type != LUA_TNIL) {
+    if (type != LUA_TNIL && (table.kind != LIBRARY || is_at_call(parser))) {
         const bool is_built_in = table.kind == BUILT_IN_TABLE && type == LUA_TFUNCTION;
         return is_context
                    ? read_context_member(name)
                    : (struct value){.kind = is_built_in ? BUILT_IN : UNKNOWN, .name = table.name, .function = name};
     }
     const bool may_be_own_table = table.kind == PROBABLE_CONTEXT || table.kind == LIBRARY;
-    if (is_defined(parser, table.name, name) || (may_be_own_table && is_defined(parser, NAME(""), name))) {
+    if (type != LUA_TNIL || is_defined(parser, table.name, name) ||
+        (may_be_own_table && is_defined(parser, NAME(""), name))) {
         return (struct value){0};
     }
-    return table.kind == LIBRARY
-               ? report(parser, line, "the library %.*s has no function %.*s", TEXT(table.name), TEXT(name))
-               : report(parser, line, "%.*s.%.*s does not exist%s", TEXT(table.name), TEXT(name),
-                        is_context ? "" : advise(parser, "field", name).text);
+    /* A library's data may be optional, but a function that the code calls is not. */
+    if (table.kind == LIBRARY && !is_at_call(parser) &&
+        ask(parser, (struct question){.topic = IS_MISSPELLED, .table = table.name, .name = name}) == 0) {
+        return (struct value){0};
+    }
+    return table.kind == LIBRARY ? report(parser, line, "the library %.*s has no %s %.*s", TEXT(table.name),
+                                          is_at_call(parser) ? "function" : "member", TEXT(name))
+                                 : report(parser, line, "%.*s.%.*s does not exist%s", TEXT(table.name), TEXT(name),
+                                          is_context ? "" : advise(parser, "field", name).text);
 }
 
 static void read_function(struct parser *parser, bool is_method, struct gs_shape function) {
@@ -675,6 +709,7 @@ static struct value read_suffixed(struct parser *parser, enum use use, bool *ret
         *ret_is_method = is_at(parser, ":");
         if (skip(parser, ".") || skip(parser, ":")) {
             name = take(parser).text;
+            key.shape.kind = GS_SHAPE_STRING;
         } else if (skip(parser, "[")) {
             key = read_expression(parser, 0);
             name = key.kind == STRING ? key.name : name;
@@ -691,6 +726,7 @@ static struct value read_suffixed(struct parser *parser, enum use use, bool *ret
             value.shape =
                 use == NAMES_FUNCTION ? gs_shape_function(parser->library, name, GS_SHAPE_MEMBER_RESULT) : value.shape;
         } else {
+            gs_lint_keys_check_index(&parser->shapes, value.shape, key.shape, line);
             const bool is_indexed = is_at(parser, ".") || is_at(parser, "[");
             const struct gs_shape shape =
                 value.kind == LIBRARY ? gs_shape_function(value.name, name, GS_SHAPE_MEMBER_RESULT)
@@ -698,7 +734,7 @@ static struct value read_suffixed(struct parser *parser, enum use use, bool *ret
                                       : gs_shape_member(&parser->shapes, value.shape, name, is_indexed, line);
             value.argument = *ret_is_method ? NULL : value.argument; /* a string has methods too */
             value = read_member(parser, value, name, line);
-            value.shape = value.argument != NULL ? value.shape : shape;
+            value.shape = value.shape.kind != GS_SHAPE_UNKNOWN ? value.shape : shape;
         }
     }
     return value;
@@ -731,7 +767,7 @@ static struct value read_operand(struct parser *parser) {
     if (skip(parser, "#")) {
         inspect(read_expression(parser, UNARY_PRIORITY));
     } else if (skip(parser, "not") || skip(parser, "~")) {
-        (void)read_expression(parser, UNARY_PRIORITY);
+        note_test(parser, read_expression(parser, UNARY_PRIORITY).shape);
     } else if (skip(parser, "{")) {
         return (struct value){.shape = read_table(parser)};
     } else if (skip(parser, "function")) {
@@ -805,6 +841,9 @@ static struct value read_expression(struct parser *parser, int limit) {
         const struct gs_shape shape = gs_shape_combine(&parser->shapes, sign.text, value.shape, right.shape);
         if (gs_slice_is(sign.text, "==") || gs_slice_is(sign.text, "~=")) {
             gs_lint_keys_check_equality(&parser->shapes, value.shape, right.shape, sign.line);
+        }
+        if (gs_slice_is(sign.text, "or") || gs_slice_is(sign.text, "==")) {
+            note_test(parser, value.shape);
         }
         value = combine(parser, sign, value, right);
         value.shape = shape;
@@ -992,10 +1031,11 @@ static void read_library(struct parser *parser, struct gs_slice library, struct 
     cache->read_count++;
     parser->pass = &pass;
     read_source(parser, library, source);
-    if (parser->pass == NULL) {
+    const bool is_reusable = parser->pass != NULL && parser->shapes.work <= GS_SHAPE_WORK_MAX;
+    parser->pass = NULL;
+    if (!is_reusable) {
         return;
     }
-    parser->pass = NULL;
     pass.definition_count = parser->definition_count - definitions;
     pass.finding_count = lint->finding_count - findings;
     pass.questions = keep(parser, pass.questions, 0, pass.question_count, sizeof *pass.questions);
@@ -1051,12 +1091,15 @@ int gs_script_lint(struct gs_scripts *scripts, struct gs_lint *lint, struct gs_a
                                        .arena = arena,
                                        .report = report_shape,
                                        .is_unset = is_unset,
+                                       .is_tested = is_tested,
                                        .declared_keys = lint->is_action ? declared_keys : NULL,
                                        .context = &parser};
     gs_room_restore(scripts, &script->image);
     lua_pushcfunction(scripts->lua, analyze);
     lua_pushlightuserdata(scripts->lua, &parser);
-    (void)lua_pcall(scripts->lua, 1, 0, 0); /* If the sandbox is full, the findings so far remain. */
+    const bool has_stopped = lua_pcall(scripts->lua, 1, 0, 0) != LUA_OK || scripts->full; /* The findings remain. */
+    lint->is_incomplete = (lint->is_incomplete || has_stopped || parser.shapes.work > GS_SHAPE_WORK_MAX) &&
+                          !gs_token_accepts_warnings(lint->source, (struct gs_token){0}, 1);
     error = scripts->error == GS_ENOMEM ? GS_ENOMEM : parser.shapes.error;
     gs_script_free(script);
     uint32_t count = 0;

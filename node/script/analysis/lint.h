@@ -53,6 +53,7 @@ struct gs_lint {
     struct gs_slice checked_type;          /* the type of a check */
     /* The outputs: */
     bool uses_arguments;
+    bool is_incomplete;               /* the analysis has reached a limit, and the first line does not accept that */
     struct gs_lint_finding *findings; /* valid as long as the arena and the cache */
     uint32_t finding_count;
 };

@@ -9,6 +9,9 @@ enum gs_lint_type {
     GS_LINT_UNKNOWN,
     GS_LINT_UNDECLARED, /* the schema has no rule for the field */
     GS_LINT_NUMBER,
+    GS_LINT_STRING,
+    GS_LINT_SET,
+    GS_LINT_LIST, /* or a log or a leaderboard */
     GS_LINT_MAP,
     GS_LINT_INTEGER_MAP /* a map with "keys":"integer" */
 };
@@ -26,6 +29,8 @@ struct gs_lint_catalog {
     enum gs_lint_type (*type_of_column)(const void *context, struct gs_slice table, const struct gs_path *path);
     /* Returns n if the rows have the ids 1 to n in file order, and otherwise 0. */
     uint32_t (*count_sequence)(const void *context, struct gs_slice table);
+    /* In a type without homes, returns the depth of a map at or above `path` whose keys grant access; or 0. */
+    uint32_t (*find_roster)(const void *context, struct gs_slice type, const struct gs_path *path);
     const void *context;
 };
 

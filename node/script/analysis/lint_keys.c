@@ -6,7 +6,10 @@
 
 enum { ONE_DIGIT_MAX = 9 }; /* Up to here, the order of texts is that of numbers. */
 
-enum { VISITED_ITEMS_MAX = 100000 }; /* of all results of one action */
+bool gs_lint_keys_is_string(struct gs_shape shape) {
+    return shape.kind == GS_SHAPE_TEXT || shape.kind == GS_SHAPE_PREFIX || shape.kind == GS_SHAPE_STRING ||
+           shape.kind == GS_SHAPE_NAME || shape.kind == GS_SHAPE_MEMBER;
+}
 
 static enum gs_lint_type type_of(const struct gs_shapes *shapes, struct gs_shape shape) {
     const struct gs_lint_catalog *catalog = shapes->catalog;
@@ -23,7 +26,7 @@ static enum gs_lint_type type_of(const struct gs_shapes *shapes, struct gs_shape
     case GS_SHAPE_STATE:
         return catalog != NULL ? catalog->type_of_field(catalog->context, shape.name, &path) : GS_LINT_UNKNOWN;
     default:
-        return GS_LINT_UNKNOWN;
+        return gs_lint_keys_is_string(shape) ? GS_LINT_STRING : GS_LINT_UNKNOWN;
     }
 }
 
@@ -60,8 +63,24 @@ void gs_lint_keys_note(const struct gs_shapes *shapes, struct gs_shape table, st
     literal->id_line = line;
 }
 
+/* A set has no useful order, so an argument is hardly a position in it. */
+void gs_lint_keys_check_index(const struct gs_shapes *shapes, struct gs_shape table, struct gs_shape key, int line) {
+    const enum gs_lint_type type = table.kind == GS_SHAPE_STATE ? type_of(shapes, table) : GS_LINT_UNKNOWN;
+    if ((type == GS_LINT_SET && key.kind == GS_SHAPE_INPUT) ||
+        ((type == GS_LINT_SET || type == GS_LINT_LIST) && type_of(shapes, key) == GS_LINT_STRING)) {
+        shapes->report(shapes->context, line,
+                       "a string finds nothing in a set, list, log or leaderboard; search it with ipairs, or use "
+                       "tonumber for a position");
+    }
+}
+
 void gs_lint_keys_check_order(const struct gs_shapes *shapes, struct gs_shape iterator, int line) {
     const struct gs_lint_catalog *catalog = shapes->catalog;
+    const enum gs_lint_type checked = shapes->declared_keys == NULL ? type_of(shapes, iterator) : GS_LINT_UNKNOWN;
+    if (!iterator.has_keys && (checked == GS_LINT_MAP || checked == GS_LINT_INTEGER_MAP ||
+                               (iterator.kind == GS_SHAPE_PAGE && iterator.depth == 0))) {
+        shapes->report(shapes->context, line, "ipairs finds nothing in this map; use pairs, or a page's `entries`");
+    }
     if (iterator.kind == GS_SHAPE_TABLE && iterator.has_keys && catalog != NULL && shapes->declared_keys != NULL &&
         shapes->declared_keys(shapes->context) == GS_LINT_KEYS_UNDECLARED &&
         catalog->count_sequence(catalog->context, iterator.name) > ONE_DIGIT_MAX) {
@@ -109,8 +128,8 @@ static void check_returned(struct gs_shapes *shapes, struct gs_shape value, int 
     if (has_only_ids(value)) {
         report_ids(shapes, value.literal, line);
     }
-    for (const struct gs_shape_item *item = value.literal->first;
-         item != NULL && shapes->visited_items++ < VISITED_ITEMS_MAX; item = item->next) {
+    for (const struct gs_shape_item *item = value.literal->first; item != NULL && gs_shape_spend(shapes);
+         item = item->next) {
         check_returned(shapes, item->value, line);
     }
 }

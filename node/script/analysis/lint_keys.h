@@ -1,10 +1,12 @@
 /* Finds the places where numbers as keys make JSON differ from a Lua table: a string key that is compared with a
- * number, a sequence of rows that is visited in the order of texts, and a map of ids that would become a list. Checks
- * have no such findings. */
+ * number, a sequence of rows that is visited in the order of texts, and a map of ids that would become a list. It also
+ * finds a list that is used like a map, and the reverse. */
 #ifndef GS_NODE_SCRIPT_ANALYSIS_LINT_KEYS_H
 #define GS_NODE_SCRIPT_ANALYSIS_LINT_KEYS_H
 
 #include "node/script/analysis/lint_shapes.h"
+
+bool gs_lint_keys_is_string(struct gs_shape shape);
 
 /* Returns the first variable of a `for` loop over `iterator`. */
 struct gs_shape gs_lint_keys_of(const struct gs_shapes *shapes, struct gs_shape iterator);
@@ -12,7 +14,9 @@ struct gs_shape gs_lint_keys_of(const struct gs_shapes *shapes, struct gs_shape 
 /* Records that the code adds `key` to `table`. With the unknown shape, the table is never reported. */
 void gs_lint_keys_note(const struct gs_shapes *shapes, struct gs_shape table, struct gs_shape key, int line);
 
-/* These report a mistake at `line`: in a loop, in `a == b`, in the result of `run`, and in a value for a field. */
+/* These report a mistake at `line`: in `table[key]`, in a loop, in `a == b`, in the result of `run`, and in a value for
+ * a field. */
+void gs_lint_keys_check_index(const struct gs_shapes *shapes, struct gs_shape table, struct gs_shape key, int line);
 void gs_lint_keys_check_order(const struct gs_shapes *shapes, struct gs_shape iterator, int line);
 void gs_lint_keys_check_equality(const struct gs_shapes *shapes, struct gs_shape a, struct gs_shape b, int line);
 void gs_lint_keys_check_result(struct gs_shapes *shapes, struct gs_shape result, int line);

@@ -10,7 +10,12 @@
 #define TEXT(slice) (int)(slice).length, (const char *)(slice).bytes
 
 static const struct gs_shape unknown = {0};
+static const struct gs_shape string = {.kind = GS_SHAPE_STRING};
 static const struct gs_slice computed = {0};
+
+bool gs_shape_spend(struct gs_shapes *shapes) {
+    return ++shapes->work <= GS_SHAPE_WORK_MAX;
+}
 
 static bool is_place(struct gs_shape shape) {
     return shape.kind == GS_SHAPE_STATE || shape.kind == GS_SHAPE_ROW;
@@ -55,55 +60,86 @@ enum access { READ, WRITE, UNSET };
 /* A closed schema allows the removal of an undeclared field, and a migration reads such a field before removing it. */
 static struct gs_shape enter(struct gs_shapes *shapes, struct gs_shape place, struct gs_slice name, enum access access,
                              int line) {
-    place = descend(place, name);
+    place = gs_shape_spend(shapes) ? descend(place, name) : unknown;
     if (!is_missing(shapes, place)) {
         return place;
     }
     if (access == WRITE || place.kind == GS_SHAPE_ROW || !shapes->is_unset(shapes->context, name, access == UNSET)) {
+        shapes->work += GS_SHAPE_FINDING_WORK;
         report_missing(shapes, place, line);
     }
     return unknown;
 }
 
-/* Follows a JSON Pointer or a list of names. The last segment of a prefix is incomplete. */
-static struct gs_shape enter_path(struct gs_shapes *shapes, struct gs_shape place, struct gs_shape path,
-                                  enum access access, int line) {
+/* A write to an entry wins against its concurrent removal. A `set` of a whole entry may be meant to admit the player,
+ * so it counts only in code that requires an entry. */
+static void check_roster(struct gs_shapes *shapes, struct gs_shape place, bool is_set, int line) {
+    const struct gs_lint_catalog *catalog = shapes->catalog;
+    const struct gs_path path = {.depth = place.depth, .names = place.names};
+    const uint32_t depth = catalog != NULL ? catalog->find_roster(catalog->context, place.name, &path) : 0;
+    if (depth > 0 && (place.depth > depth + (is_set ? 1 : 0) ||
+                      (is_set && shapes->is_tested(shapes->context, place.names[depth - 1])))) {
+        char text[GS_PROBLEM_DETAIL_MAX];
+        (void)snprintf(text, sizeof text,
+                       "this write can undo a concurrent removal from %s/%.*s, which grants access to %.*s; write a "
+                       "separate field, or give a durable type \"writes\":\"home\"",
+                       depth > 1 ? "..." : "", TEXT(place.names[depth - 1]), TEXT(place.name));
+        shapes->work += GS_SHAPE_FINDING_WORK;
+        shapes->report(shapes->context, line, text);
+    }
+}
+
+/* Enters a member. Returns false, and keeps the place, if nothing is known about that member. */
+static bool advance(struct gs_shapes *shapes, struct gs_shape *place, struct gs_slice name, enum access access,
+                    int line) {
+    const struct gs_shape member = enter(shapes, *place, name, access, line);
+    *place = is_place(member) ? member : *place;
+    return is_place(member);
+}
+
+/* Follows a JSON Pointer or a list of names as far as it is known. Returns true if that is its end. */
+static bool enter_path(struct gs_shapes *shapes, struct gs_shape *place, struct gs_shape path, enum access access,
+                       int line) {
     if (path.kind == GS_SHAPE_TEXT || path.kind == GS_SHAPE_PREFIX) {
         for (struct gs_slice rest = path.name; rest.length > 0;) {
             const uint8_t *slash = memchr(rest.bytes + 1, '/', rest.length - 1);
             const size_t length = slash != NULL ? (size_t)(slash - rest.bytes) : rest.length;
-            if (rest.bytes[0] != '/' || (slash == NULL && path.kind == GS_SHAPE_PREFIX)) {
-                return unknown;
+            const bool is_plain =
+                memchr(rest.bytes, '~', length) == NULL && (slash != NULL || path.kind == GS_SHAPE_TEXT);
+            if (rest.bytes[0] != '/' ||
+                !advance(shapes, place, is_plain ? gs_slice_make(rest.bytes + 1, length - 1) : computed, access,
+                         line)) {
+                return false;
             }
-            const bool is_escaped = memchr(rest.bytes, '~', length) != NULL;
-            place =
-                enter(shapes, place, is_escaped ? computed : gs_slice_make(rest.bytes + 1, length - 1), access, line);
             rest = gs_slice_make(rest.bytes + length, rest.length - length);
         }
-        return path.kind == GS_SHAPE_TEXT ? place : unknown;
+        (void)(path.depth > 0 && advance(shapes, place, computed, access, line));
+        return path.kind == GS_SHAPE_TEXT;
     }
-    const struct gs_shape_item *item = items_of(path);
-    for (; item != NULL && item->is_element; item = item->next) {
-        place = enter(shapes, place, gs_shape_text(item->value), access, line);
-        /* A last element that is not a constant can be several names, or none. */
-        place = item->next == NULL && item->value.kind != GS_SHAPE_TEXT ? unknown : place;
+    for (const struct gs_shape_item *item = items_of(path);
+         item != NULL && item->is_element && advance(shapes, place, gs_shape_text(item->value), access, line);
+         item = item->next) {
+        if (item->next == NULL) { /* A last element that is not a constant can be several names, or none. */
+            return item->value.kind == GS_SHAPE_TEXT;
+        }
     }
-    return items_of(path) != NULL && item == NULL ? place : unknown;
+    return false;
 }
 
 static void write_value(struct gs_shapes *shapes, struct gs_shape place, struct gs_shape value, int line) {
     gs_lint_keys_check_stored(shapes, place, value, line);
-    for (const struct gs_shape_item *item = is_place(place) ? items_of(value) : NULL; item != NULL; item = item->next) {
+    for (const struct gs_shape_item *item = is_place(place) ? items_of(value) : NULL;
+         item != NULL && gs_shape_spend(shapes); item = item->next) {
         if (item->key.length > 0 && item->value.kind != GS_SHAPE_NOTHING) {
             write_value(shapes, enter(shapes, place, item->key, WRITE, item->line), item->value, item->line);
         }
     }
 }
 
-static struct gs_shape_item find_item(struct gs_shape table, const char *key) {
+static struct gs_shape_item find_item(struct gs_shapes *shapes, struct gs_shape table, const char *key) {
     const struct gs_shape_item *item = items_of(table);
     while (item != NULL && !gs_slice_is(item->key, key)) {
-        item = item->next;
+        item = gs_shape_spend(shapes) ? item->next : NULL;
     }
     return item != NULL ? *item : (struct gs_shape_item){0};
 }
@@ -113,14 +149,16 @@ static void apply_ops(struct gs_shapes *shapes, struct gs_shape state, struct gs
     if (ops.kind != GS_SHAPE_LITERAL) {
         return;
     }
-    for (const struct gs_shape_item *item = ops.literal->first; item != NULL; item = item->next) {
-        const struct gs_slice op = gs_shape_text(find_item(item->value, "op").value);
-        const struct gs_shape_item path = find_item(item->value, "path");
+    for (const struct gs_shape_item *item = ops.literal->first; item != NULL && gs_shape_spend(shapes);
+         item = item->next) {
+        const struct gs_slice op = gs_shape_text(find_item(shapes, item->value, "op").value);
+        const struct gs_shape_item path = find_item(shapes, item->value, "path");
         const enum access access = gs_slice_is(op, "unset") ? UNSET : gs_slice_is(op, "require") ? READ : WRITE;
-        const struct gs_shape place =
-            op.length > 0 ? enter_path(shapes, state, path.value, access, path.line) : unknown;
-        const struct gs_shape_item value = find_item(item->value, "value");
-        write_value(shapes, gs_slice_is(op, "set") ? place : unknown, value.value, value.line);
+        struct gs_shape place = state;
+        const bool is_exact = op.length > 0 && enter_path(shapes, &place, path.value, access, path.line);
+        check_roster(shapes, access == WRITE ? place : unknown, gs_slice_is(op, "set"), path.line);
+        const struct gs_shape_item value = find_item(shapes, item->value, "value");
+        write_value(shapes, is_exact && gs_slice_is(op, "set") ? place : unknown, value.value, value.line);
     }
     if (ops.literal->is_changed) {
         ops.literal->first = ops.literal->last = NULL;
@@ -156,25 +194,27 @@ struct gs_shape gs_shape_join(struct gs_shape a, struct gs_shape b) {
     for (uint32_t i = 0; is_same && i < a.depth; i++) {
         is_same = gs_slice_compare(a.names[i], b.names[i]) == 0;
     }
-    return is_same ? a : unknown;
+    const bool are_strings = gs_lint_keys_is_string(a) && gs_lint_keys_is_string(b);
+    return is_same ? a : are_strings ? string : unknown;
 }
 
 /* True for the literal of `state or {gold = 0}`, if it adds no member to those that the place can have. */
-static bool is_default(const struct gs_shapes *shapes, struct gs_shape place, struct gs_shape value) {
+static bool is_default(struct gs_shapes *shapes, struct gs_shape place, struct gs_shape value) {
     bool fits = place.kind >= GS_SHAPE_TABLE && value.kind == GS_SHAPE_LITERAL && !value.literal->is_changed;
     if (place.kind == GS_SHAPE_PAGE) { /* `page or {entries = {}}` */
         return fits;
     }
     for (const struct gs_shape_item *item = items_of(value); fits && item != NULL; item = item->next) {
-        fits = is_place(place) && item->key.length > 0 && !is_missing(shapes, descend(place, item->key));
+        fits = gs_shape_spend(shapes) && is_place(place) && item->key.length > 0 &&
+               !is_missing(shapes, descend(place, item->key));
     }
     return fits;
 }
 
-struct gs_shape gs_shape_combine(const struct gs_shapes *shapes, struct gs_slice sign, struct gs_shape a,
-                                 struct gs_shape b) {
+struct gs_shape gs_shape_combine(struct gs_shapes *shapes, struct gs_slice sign, struct gs_shape a, struct gs_shape b) {
     if (gs_slice_is(sign, "..") && (a.kind == GS_SHAPE_TEXT || a.kind == GS_SHAPE_PREFIX)) {
-        return (struct gs_shape){.kind = GS_SHAPE_PREFIX, .name = a.name};
+        const bool descends = a.kind == GS_SHAPE_PREFIX && gs_shape_text(b).length > 0 && b.name.bytes[0] == '/';
+        return (struct gs_shape){.kind = GS_SHAPE_PREFIX, .name = a.name, .depth = descends ? 1 : a.depth};
     }
     if (gs_slice_is(sign, "or")) {
         return is_default(shapes, a, b) ? a : gs_shape_join(a, b);
@@ -182,7 +222,7 @@ struct gs_shape gs_shape_combine(const struct gs_shapes *shapes, struct gs_slice
     if (sign.length == 1 && strchr("+-*/%^", sign.bytes[0]) != NULL) {
         return (struct gs_shape){.kind = GS_SHAPE_NUMBER};
     }
-    return gs_slice_is(sign, "and") ? b : unknown;
+    return gs_slice_is(sign, "and") ? b : gs_slice_is(sign, "..") ? string : unknown;
 }
 
 static struct gs_shape enter_page(struct gs_shape page, struct gs_slice name) {
@@ -264,13 +304,13 @@ struct gs_shape gs_shape_call(struct gs_shapes *shapes, const struct gs_shape_ca
     const struct gs_slice name = call->name;
     struct gs_shape first = call->arguments[0];
     const struct gs_slice owner = gs_shape_text(first);
-    const struct gs_shape state = owner.length > 0 ? (struct gs_shape){.kind = GS_SHAPE_STATE, .name = owner} : unknown;
+    struct gs_shape state = owner.length > 0 ? (struct gs_shape){.kind = GS_SHAPE_STATE, .name = owner} : unknown;
     if (gs_slice_is(name, "change")) {
         apply_ops(shapes, state, call->arguments[2]);
     } else if (gs_slice_is(name, "create")) {
         write_value(shapes, state, call->arguments[1], call->lines[1]);
     } else if (gs_slice_is(name, "entries")) {
-        (void)enter_path(shapes, state, call->arguments[2], READ, call->lines[2]);
+        (void)enter_path(shapes, &state, call->arguments[2], READ, call->lines[2]);
         return (struct gs_shape){.kind = GS_SHAPE_PAGE};
     } else if (call->count > 0 && (gs_slice_is(name, "insert") || gs_slice_is(name, "remove"))) {
         gs_lint_keys_note(shapes, first, unknown, 0);
@@ -279,6 +319,8 @@ struct gs_shape gs_shape_call(struct gs_shapes *shapes, const struct gs_shape_ca
         gs_lint_keys_note(shapes, first, unknown, 0);
     } else if (gs_slice_is(name, "tonumber")) {
         return (struct gs_shape){.kind = GS_SHAPE_NUMBER};
+    } else if (gs_slice_is(name, "tostring") || gs_slice_is(name, "format")) {
+        return string;
     } else if (gs_slice_is(name, "data") && owner.length > 0) {
         return (struct gs_shape){.kind = call->count == 1 ? GS_SHAPE_TABLE : GS_SHAPE_ROWS, .name = owner};
     } else if (gs_slice_is(name, "pairs") || gs_slice_is(name, "ipairs")) {

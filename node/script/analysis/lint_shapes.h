@@ -10,12 +10,15 @@
 
 enum { GS_SHAPE_DEPTH_MAX = 4 /* deeper names are not compared */, GS_SHAPE_ARGUMENTS_MAX = 3 };
 enum { GS_SHAPE_LOCAL_RESULT = -1, GS_SHAPE_MEMBER_RESULT = -2 };
+enum { GS_SHAPE_WORK_MAX = 500000 /* of one action, in visited items */, GS_SHAPE_FINDING_WORK = 100 };
 
 enum gs_shape_kind {
     GS_SHAPE_UNKNOWN,
     GS_SHAPE_NOTHING,  /* nil, false, or a call that does not return */
     GS_SHAPE_TEXT,     /* the string `name` */
-    GS_SHAPE_PREFIX,   /* a string that begins with `name` */
+    GS_SHAPE_PREFIX,   /* a string that begins with `name`; `depth` is 1 if a slash follows later */
+    GS_SHAPE_STRING,   /* any other string */
+    GS_SHAPE_INPUT,    /* an argument of an unknown type */
     GS_SHAPE_LITERAL,  /* the result of a table constructor */
     GS_SHAPE_FUNCTION, /* the function `name` of the library `names[0]`, which is empty for the source itself */
     GS_SHAPE_NUMBER,   /* a constant or a computed number */
@@ -65,10 +68,12 @@ struct gs_shapes {
     void (*report)(void *context, int line, const char *text);
     /* Returns whether the code unsets a field of this name, as a migration does. `unsets` records that it does. */
     bool (*is_unset)(void *context, struct gs_slice field, bool unsets);
+    /* Returns whether the code tests for the absence of an entry in a map of this name. */
+    bool (*is_tested)(void *context, struct gs_slice map);
     enum gs_lint_keys (*declared_keys)(void *context); /* NULL for a check */
     void *context;
-    uint32_t visits, visited_items; /* initially 0 */
-    int error;                      /* output: 0 or GS_ENOMEM */
+    uint32_t visits, work; /* initially 0 */
+    int error;             /* output: 0 or GS_ENOMEM */
 };
 
 /* A call of a function of `ctx` or of the sandbox. `name` has no table, as in "insert", and is empty for any other. */
@@ -78,6 +83,9 @@ struct gs_shape_call {
     struct gs_shape arguments[GS_SHAPE_ARGUMENTS_MAX];
     int lines[GS_SHAPE_ARGUMENTS_MAX];
 };
+
+/* Counts one unit of work. Returns false beyond the limit. */
+bool gs_shape_spend(struct gs_shapes *shapes);
 
 struct gs_shape gs_shape_function(struct gs_slice library, struct gs_slice name, int result);
 /* Returns the text of a constant string, and otherwise an empty slice. */
@@ -89,8 +97,7 @@ struct gs_shape gs_shape_detach(struct gs_shape shape);
 /* Returns the shape of a value that is one of the two. */
 struct gs_shape gs_shape_join(struct gs_shape a, struct gs_shape b);
 /* Returns the result of the binary operator `sign`. */
-struct gs_shape gs_shape_combine(const struct gs_shapes *shapes, struct gs_slice sign, struct gs_shape a,
-                                 struct gs_shape b);
+struct gs_shape gs_shape_combine(struct gs_shapes *shapes, struct gs_slice sign, struct gs_shape a, struct gs_shape b);
 
 /* Reads a member, whose `name` is empty if it is computed, and reports it if it cannot exist. A missing row is reported
  * only if the code `is_indexed` further, because designers may add and remove a row for which the code tests. */

@@ -393,6 +393,7 @@ static void trace_argument(struct analysis *analysis, uint32_t at, unsigned mode
 static void trace_changes(struct analysis *analysis, uint32_t name, uint32_t member, unsigned mode) {
     const struct gs_outline *code = &analysis->code;
     const uint32_t start = gs_outline_first_use(code, name, member);
+    analysis->lint->is_incomplete |= start != 0 && analysis->depth == DEPTH_MAX;
     if (start == 0 || analysis->depth == DEPTH_MAX || !add_mark(analysis, start, (uint32_t)CHANGES_TRACED << mode)) {
         return;
     }
@@ -497,6 +498,7 @@ static void trace_operand(struct analysis *analysis, uint32_t first, uint32_t en
 /* Follows the expression at `at`, which may be 0. Joining a nil with `..` is an error, so of a text, only the parts
  * from table.concat matter. */
 static void trace(struct analysis *analysis, uint32_t at, unsigned mode) {
+    analysis->lint->is_incomplete |= at != 0 && analysis->depth == DEPTH_MAX;
     if (at == 0 || is(analysis, at, ")") || analysis->depth == DEPTH_MAX ||
         !add_mark(analysis, at, (uint32_t)IS_TRACED << mode)) {
         return;

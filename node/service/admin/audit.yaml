@@ -17,7 +17,7 @@
       and its own subject's entries whose `target` is absent or has one segment, such as `/events`. For such a token, a
       request scans at most 10,000 entries, so a page can be empty although `next` is not null.
     parameters:
-      - {name: subject, in: query, description: "Returns only entries of this subject. For `player:PLAYER_ID`, a page can be empty although `next` is not null.", schema: {type: string}}
+      - {name: subject, in: query, description: "Returns only entries of this subject. An empty value does not filter. For `player:PLAYER_ID`, a page can be empty although `next` is not null.", schema: {type: string}}
       - name: target
         in: query
         description: >-
@@ -28,7 +28,7 @@
       - {name: kind, in: query, schema: {type: string, enum: [write, admin, read, refusal]}}
       - {name: since, in: query, description: "Returns only entries from this time on (RFC 3339).", x-form: time, schema: {type: string}}
       - {name: until, in: query, description: "Returns only entries up to this time (RFC 3339).", x-form: time, schema: {type: string}}
-      - {name: actor, in: query, description: "An alias of `subject`, under the name that the history and conflict endpoints use.", schema: {type: string}}
+      - {name: actor, in: query, description: "An alias of `subject`, under the name that the history and conflict endpoints use. An empty value does not filter.", schema: {type: string}}
       - name: from
         in: query
         description: An alias of `since`, under the name that the history and conflict endpoints use.

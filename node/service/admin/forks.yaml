@@ -25,7 +25,7 @@
       - {name: offset, in: query, description: "The number of entries of `imports.refused` to skip.", schema: {type: integer, minimum: 0}}
       - {name: allRegions, in: query, description: "Also lists the writes that other regions have lost in suspensions.", schema: {type: boolean, default: false}}
       - {name: idempotencyKey, in: query, description: "Lists only the events of the request with this `Idempotency-Key`.", schema: {type: string}}
-      - {name: actor, in: query, description: "Lists only this subject's events. A player's subject, `player:SUB` or `player:PLAYER_ID`, includes the calls that servers made for that player. With `idempotencyKey`, it is the subject that sent the key, and defaults to the token's subject.", schema: {type: string}}
+      - {name: actor, in: query, description: "Lists only this subject's events. An empty value does not filter. A player's subject, `player:SUB` or `player:PLAYER_ID`, includes the calls that servers made for that player. With `idempotencyKey`, it is the subject that sent the key, and defaults to the token's subject.", schema: {type: string}}
       - {name: aggregateType, in: query, description: "Lists only the events that change an aggregate of this type.", schema: {type: string}}
       - {name: aggregateId, in: query, description: "Lists only the events that change an aggregate with this id.", schema: {type: string}}
     responses:

@@ -17,7 +17,7 @@
         in: query
         description: >-
           Returns only conflicts in which this subject wrote one of the values. This filter also requires the
-          `events:read` scope.
+          `events:read` scope. An empty value does not filter.
         schema: {type: string}
       - &eventType
         name: eventType

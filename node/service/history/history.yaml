@@ -12,8 +12,8 @@
       length of the history. If the node has to scan very many events, it ends the page early. A page can therefore be
       empty without being the last one: continue until `next` is null.
     parameters:
-      - &actor {name: actor, in: query, description: "Returns only events that this subject wrote.", schema: {type: string}}
-      - {name: subject, in: query, description: "Like `actor`, but a player's subject includes the calls that servers and timers made for that player.", schema: {type: string}}
+      - &actor {name: actor, in: query, description: "Returns only events that this subject wrote. An empty value does not filter.", schema: {type: string}}
+      - {name: subject, in: query, description: "Like `actor`, but a player's subject includes the calls that servers and timers made for that player. An empty value does not filter.", schema: {type: string}}
       - {name: eventId, in: query, description: "An event's id. Returns only that event, if it matches the other filters.", schema: {type: string}}
       - &eventType {name: eventType, in: query, description: "The event type to filter by.", schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
       - {name: type, in: query, description: "The aggregate type to filter by.", schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}

@@ -35,7 +35,7 @@
         in: query
         description: The region to filter by. Returns only events that were written in that region, by any incarnation.
         schema: {$ref: "#/components/schemas/Region"}
-      - {name: actor, in: query, description: "Returns only events that this subject wrote.", schema: {type: string}}
+      - {name: actor, in: query, description: "Returns only events that this subject wrote. An empty value does not filter.", schema: {type: string}}
       - {name: since, in: query, description: "Returns only events from this time on (RFC 3339).", x-form: time, schema: {type: string}}
       - {$ref: "#/components/parameters/Limit"}
       - {name: cursor, in: query, description: "The `next` value of the previous page.", schema: {$ref: "#/components/schemas/Name"}}

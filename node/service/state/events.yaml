@@ -36,7 +36,7 @@
           Enables long polling. If no events are available, the node waits up to this many milliseconds for one before
           it responds.
         schema: {type: integer, minimum: 0, maximum: 60000, default: 0}
-      - {name: actor, in: query, description: "Returns only events that this subject wrote.", schema: {type: string}}
+      - {name: actor, in: query, description: "Returns only events that this subject wrote. An empty value does not filter.", schema: {type: string}}
       - {name: Prefer, in: header, description: "With the value `cursors`, the response also includes the cursor after each event.", schema: {type: string}}
       - {$ref: "#/components/parameters/Limit"}
     responses:

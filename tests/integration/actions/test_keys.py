@@ -95,10 +95,38 @@ class Keys(Case):
                 answer = succeed(self.node.call("POST", f"/actions/{name}_{keys}", {"type": type, "id": id})).json
                 self.assertEqual(answer["result"], result)
                 self.assertEqual(self.node.state(f"{type}/{id}").get("bag"), bag)
-                sees_strings = 'pairs(ctx.data' in code or (
-                    type == "plain" and ("pairs(hero.bag)" in code or "ctx.entries" in code))
-                self.assertEqual(answer.get("warning", "").count("as string keys"), sees_strings and not keys)
-                self.assertEqual("warning" in answer, sees_strings and not keys)
+                may_depend = name == "appraise_by_table" or (type == "plain" and name in ("list_recipes", "find_best"))
+                self.assertEqual(answer.get("warning", "").count("as string keys"), may_depend and not keys)
+                self.assertEqual("warning" in answer, may_depend and not keys)
+
+    def test_only_a_loop_that_may_depend_on_string_keys_gets_a_warning(self) -> None:
+        harmless = ("t[#t + 1] = tonumber(k)", "if v > 0 then n = n + v end", "local x = v\nt[k] = x",
+                    "t[#t + 1] = {op = 'unset', path = '/bag/' .. k}",
+                    "table.insert(t, {op = 'increment', path = {'bag', k}, by = v})")
+        doubtful = ("if k == 9 then n = n + 1 end", "if v > 0 then end n = v", "n = n + v break", "table.insert(t, v)",
+                    "n = n - math.min(n, v)", "end for j in pairs(args) do n = j")
+        for body, loop in itertools.product(harmless + doubtful, ("pairs(args)", "next, table.copy(args), '10'")):
+            code = f"local n, t = 0, {{}}\nfor k, v in {loop} do {body} end\nreturn tonumber(n)"
+            self.assertEqual("warning" in succeed(self.run_body(code, {"10": 1, "9": 2})).json, body in doubtful, code)
+        id = self.create("plain", {"bag": BAG})
+        for code in (f"local page = ctx.entries('plain', '{id}', '/bag')\n"
+                     "for _, entry in ipairs(page.entries) do print(tonumber(entry.key)) end",
+                     "local t = {} for k in pairs(args) do t[#t + 1] = k end\n"
+                     "table.sort(t, function(a, b) return tonumber(a) < tonumber(b) end)"):
+            self.assertNotIn("warning", succeed(self.run_body(code, BAG)).json)
+
+    def test_a_map_is_not_silently_used_as_a_list(self) -> None:
+        count = "local n = 0 for _ in ipairs(t) do n = n + 1 end return n"
+        for code, keys, result, warns in (
+                ("return #t + 1", "13", 3, True), ("if #t < 9 then return #t + 1 end", "13", 3, True),
+                ("return #t + 1", "12", 3, False), ("return #t >= 2", "13", True, False),
+                (count, "ab", 0, True), (count, "13", 1, True), (count, "12", 2, False), (count, "", 0, False)):
+            state = {"n": 1, "bag": dict.fromkeys(keys, 1)}
+            bag = f"ctx.read('loose', '{self.create('loose', state)}').bag"
+            for source, declared in itertools.product((bag, f"table.copy({bag})", "args.bag"), DECLARATIONS[1:]):
+                path = define(self.node, f"local t = {source} {code}", keys=declared)
+                answer = succeed(self.node.call("POST", path, state)).json
+                self.assertEqual((answer["result"], "warning" in answer), (result, warns), (code, keys, source))
 
     def test_every_source_of_numbered_keys_obeys_the_action(self):
         """Each gives integers in numeric order, or strings. Strings that nobody has chosen get a warning."""

@@ -76,9 +76,7 @@ class OneNode(Case):
 
     def test_a_name_is_not_used_for_discarded_operations(self):
         grant = "{op = 'increment', path = '/gems', by = 500, once = 'r'}"
-        steps = ("change(set('', copy))", "copy.level = 7 change(set('', copy))", "change(set('/gems', 0))",
-                 "change(set('/gems', copy.gems), add('/coins', 1))", "change({op = 'unset', path = '/gems'})",
-                 "ctx.delete('hero', 'ID')", "ctx.delete('hero', 'ID') change(add('/coins', 1))",
+        steps = ("change(set('', copy))", "copy.level = 7 change(set('', copy))",
                  "change(add('/gems', 7)) copy.gems = 107 change(set('', copy))",
                  "change(set('', copy)) ctx.create('receipt', {n = 1})")
         pays = ("{add('/gems', 500)}, {once = 'r'}", f"{{{grant}}}")
@@ -101,11 +99,32 @@ class OneNode(Case):
                 ("copy.gems = 600 change(set('', copy))", 600, False), ("change(add('/gems', -600))", 0, False),
                 ("change(set('/gems', 550))", 550, True), ("change(set('/gems', 0), add('/coins', 1))", 0, True),
                 ("ctx.delete('hero', 'kept4') ctx.create('prize', {n = 1})", None, True),
-                ("copy.gems = copy.gems + 500 - 530 change(set('', copy))", 70, True))):
-            response = succeed(self.pay_and(f"kept{number}", later)).json
+                ("copy.gems = copy.gems + 500 - 530 change(set('', copy))", 70, True),
+                ("copy.gems = copy.gems + 500 - 600 change(set('', copy))", 0, True),
+                ("change(set('/gems', 0))", 0, True), ("change(set('/gems', copy.gems), add('/coins', 1))", 100, True),
+                ("change({op = 'unset', path = '/gems'})", None, True), ("ctx.delete('hero', 'ID')", None, True),
+                ("ctx.delete('hero', 'ID') change(add('/coins', 1))", None, True))):
+            response = succeed(self.pay_and(f"kept{number}", later.replace("ID", f"kept{number}"))).json
             self.assertEqual('"once"' in response.get("warning", ""), warns, later)
             self.assertEqual(self.node.call("GET", f"/state/hero/kept{number}").json.get("state", {}).get("gems"), gems)
             self.assertEqual(self.claim(f"kept{number}", "r")["result"], [])
+
+    def test_a_parent_map_may_be_cleared_but_not_restored(self) -> None:
+        put_schema(self.node, "card", {"writes": "home", "fields": {"/stamps": {"type": "map"}}})
+        wait_for("homes", lambda: self.node.call("GET", "/state/card/x/home").json.get("agreed"))
+        self.node.write("card/c", assign("", {"n": 1, "stamps": {"a": 1}}))
+        body = """local t = ctx.read('card', 'c').stamps ctx.change('card', 'c', {set('/stamps/b', 1)}, {once = 'b'})
+            %s ctx.change('card', 'c', {set('/stamps', t)})"""
+        for code in ("", "t = {a = t.a}", "t = table.copy(t) t.a = nil"):
+            self.assert_problem(self.run_body(body % code), "rule_failed", "would discard")
+        self.assertIn('"once"', succeed(self.run_body(body % "t = {}")).json["warning"])
+
+    def test_a_repeated_unset_gets_a_warning(self) -> None:
+        a, b = (op("unset", "/stash/" + name) for name in "ab")
+        for ops, warns in (([a, increment("/gold"), b, a], True), ([a, b], False), ([op("unset", "/stash"), a], False),
+                           ([a, assign("/stash/a/n", 1), a], False), ([a, assign("/stash", {"a": 1}), a], False)):
+            answer = self.run_body("for _, op in ipairs(args.ops) do ctx.change('seller', 's', {op}) end", {"ops": ops})
+            self.assertEqual("the unset of seller/stash/a" in succeed(answer).json.get("warning", ""), warns, ops)
 
     def test_every_warning_reaches_the_author(self):
         path = define(self.node, """for i = 1, 50 do ctx.read('t', 'a', i) end

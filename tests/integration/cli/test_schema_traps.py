@@ -280,6 +280,49 @@ end""",
     "actions/c.lua": 'function run(ctx) for _ in pairs(ctx.data("levels")) do end end',
 }
 
+GUILD = {"fields": {"/members": {"type": "map"}, "/tags": {"type": "set"}, "/deck": {"type": "list"},
+                    "/title": {"type": "register", "value": "string"}}, "access": {"read": ["/members", "/tags"]}}
+COLLECTIONS = {
+    "guild.json": json.dumps(GUILD),
+    "clan.json": json.dumps(GUILD | {"writes": "home"}),
+    "guild.lua": """function check(before, after)
+  for _ in ipairs(after.members) do end -- ! ipairs
+  for _ in ipairs(after.tags) do end
+  return after.tags.banned -- ! string
+end""",
+    "data/quests.csv": "id,n\ndragon,1\n",
+    "lib/limits.lua": "return {MAX_WEIGHT = 5, TIER1 = 1}",
+    "actions/a.json": json.dumps({"args": {"name": {"value": "string"}, "n": INTEGER, "any": {}}}),
+    "actions/a.lua": """local limits = require("limits")
+local function has(set, name) return set[name] end -- ! string
+function run(ctx, args)
+  local guild, quest = ctx.read("guild", "a"), ctx.data("quests")[args.name]
+  print(has(guild.tags, "a"), has(guild.tags, ctx.player))
+  print((guild.tags or {})[args.any]) -- ! string
+  print(guild.deck[args.name]) -- ! string
+  print(guild.deck[args.n .. "x"]) -- ! string
+  print(guild.deck[quest.id]) -- ! string
+  print(guild.deck[guild.title]) -- ! string
+  print(guild.deck[args.any].id, guild.tags[args.n], guild.tags[#guild.tags], guild.deck[tonumber(args.name)])
+  print(guild.deck[quest.n], guild.title:upper(), limits.MAX_WEIGHT, limits.TIER2, limits.DEBUG)
+  print(limits.MAX_WIEGHT) -- ! MAX_WIEGHT
+  for _ in ipairs(ctx.entries("guild", "a", "/deck")) do end -- ! ipairs
+  if guild.members[ctx.player] then ctx.reject("is_member") end
+  ctx.change("clan", "a", {{op = "set", path = {"members", ctx.player, "seen"}, value = 1}})
+  ctx.change("guild", "a", {{op = "set", path = {"members", ctx.player}, value = {seen = 1}},
+    {op = "unset", path = {"members", args.name}}, {op = "set", path = {"seen", ctx.player, "at"}, value = 1},
+    {op = "add", path = "/tags", value = 1}, {op = "require", path = "/members/a/seen", exists = true},
+    {op = "set", path = {"members", ctx.player, "a", "b", args.name}, value = 1}, -- ! removal from /members
+    {op = "set", path = "/members/" .. ctx.player .. "/seen", value = 1}, -- ! removal
+    {op = "increment", path = "/members/" .. ctx.player, by = 1}}) -- ! removal
+end""",
+    "actions/b.lua": """function run(ctx, args)
+  local guild = ctx.read("guild", "a")
+  if not guild.members[ctx.player] or guild.tags[args.tag] then return end -- ! string
+  ctx.change("guild", "a", {{op = "set", path = {"members", ctx.player}, value = ctx.now}}) -- ! removal
+end""",
+}
+
 
 class Traps(Case):
     def setUp(self) -> None:
@@ -317,6 +360,23 @@ class Traps(Case):
     def test_numbers_as_keys(self) -> None:
         self.expect_marked_lines(NUMBERS, [1, 3])
 
+    def test_collections_and_constants(self) -> None:
+        self.expect_marked_lines(COLLECTIONS, [2, 2])
+
+    def test_required_below_a_wildcard(self) -> None:
+        fields = {path: {"type": "register", "required": True} for path in ("/name", "/stash/*/tpl")}
+        files = {"hero.json": json.dumps({"fields": fields}, indent=1)}
+        warning, = self.apply(files, "--strict", status=1)
+        self.assertIn('hero.json:7: "required" on /stash/*/tpl', warning)
+        self.apply(files | {"hero.lua": "function check() end -- strict: accept /stash/*/tpl"}, "--strict")
+
+    def test_a_dry_run_counts_what_stays_in_force(self) -> None:
+        self.apply({"actions/old.lua": RUN, "data/old.csv": "id\n1\n", "data/.tables": "old\n"})
+        for kind, name, text in (("actions", "actions/a%d.lua", RUN), ("tables", "data/t%d.csv", "id\n1\n")):
+            self.apply({name % i: text for i in range(1000)}, "--dry-run", status=1)
+            self.assertIn(f"more than 1000 {kind}", self.schema("apply", "game", "--dry-run", status=1))
+        self.schema("apply", "game", "--dry-run", "--prune")
+
     def test_paths_that_can_lose_a_name(self) -> None:
         self.expect_marked_lines(PATHS, [0, 1])
 
@@ -334,10 +394,15 @@ class Traps(Case):
             files[f"actions/{name}.lua"] = f"{top}\nlocal function g(o,p) return {{{uses}}} end\n{RUN}\n{LOST}"
         self.expect_marked_lines(files, [0, len(files)])
 
-    def test_the_analysis_of_paths_stops_at_its_limit(self) -> None:
-        """Each call may mean each of the definitions."""
-        body = "function t.f() return 1 end\n" * 900 + "t = {op=1,path={t.f()}}\n" * 900
-        self.assertEqual(self.apply({"actions/a.lua": f"function run(t)\n{body}end\n{LOST}"}, "--strict"), [])
+    def test_the_analysis_says_when_it_stops_at_its_limit(self) -> None:
+        """Each call may mean each of the definitions, and each table names the previous one 100 times."""
+        calls = "function t.f() return 1 end\n" * 900 + "t = {op=1,path={t.f()}}\n" * 900
+        tables = ("local t = {" + ",".join(f"m{i} = t" for i in range(100)) + "}\n") * 5 + "ctx.create('hero', t)"
+        source = 'require("big") ' + RUN
+        self.expect_marked_lines({"actions/a.lua": f"function run(t) -- ! incomplete\n{calls}end",
+                                  "lib/big.lua": f"return function(ctx, t)\n{tables} end",
+                                  "actions/b.lua": source + " -- strict: accept",
+                                  "actions/c.lua": source + " -- ! incomplete"}, [0, 3])
 
     def test_a_carriage_return_ends_a_comment(self) -> None:
         self.call("PUT", "/actions/a", {"source": "function run(ctx) -- c\rlocal s=[[\n{a}]] return s end"})
@@ -348,9 +413,13 @@ class Traps(Case):
     def test_stored_programs_fit_their_schemas_and_tables(self) -> None:
         corpus = sorted((EXAMPLES.parent / "tests/integration/compatibility/differential/programs/lua").iterdir())
         self.assertGreater(len(corpus), 1)
+        doubtful = set()
         for folder in corpus:
             warnings = self.apply({}, "--dry-run", directory=str(folder))
             self.assertEqual([text for text in warnings if re.search("has no (field|column|row)", text)], [])
+            doubtful.update(re.findall(r"(\w+)\.(?:lua|json):\d", "\n".join(warnings)))
+        self.assertEqual(doubtful, {"inbox", "change_with_comment", "delete_with_comment", "reject_with_message",
+                                    "timer_for_later_action", "quest_in_set"})
 
     def test_contradictions_stop_a_deployment_and_a_rollback(self) -> None:
         def closed(*names: str) -> dict[str, str]:

@@ -48,12 +48,14 @@ PACKED_SCRIPTS = named("sql_scripts", "gold_of_a_month", "containment_in_a_month
                        "logical_decoding")
 LOCKED_OUT = named("clients", "clear_token")
 # Release 0.6 broke these programs of 0.5. They are expected failures, and must keep the results of 0.6 until a repair.
-STILL_BROKEN_ACTIONS = lua("sum_of_loot", "daily_reward_at_cap", "quest_in_set")
+STILL_BROKEN_ACTIONS = lua("sum_of_loot", "quest_in_set")
 BACKUPS = named("commands", "backup DIR/backup --data-dir DIR/eu-west/data --trust-file DIR/trust --json",
                 "backup --check DIR/backup --json")
 
 ALLOWANCES = (
     Allowance("0.5.0", ADDED, FAILED_ACTIONS, "An error became the intended result.", like="0.4.0"),
+    Allowance("0.6.0", ADDED, lua("daily_reward_at_cap"), "A cap may follow a change with a name, as in 0.5.",
+              matches=at("/(steps|events|states).*")),
     Allowance("0.5.0", ADDED, REJECTED_FOLDERS, "Unused files in data/ stop no command.", like="0.4.0"),
     Allowance("0.5.0", CORRECTED, LEAKED_FOLDERS, "An unused file entered the log, where no erasure reaches it.",
               like="0.4.0"),
