@@ -194,7 +194,7 @@ static int map_length(lua_State *lua) {
         }
         gs_room_spend(lua, count / ENTRIES_PER_STEP);
         lua_pushinteger(lua, (lua_Integer)count);
-        gs_mistakes_check_length(lua);
+        gs_mistakes_check_length(lua, lua_geti);
     }
     return 1;
 }

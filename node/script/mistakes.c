@@ -158,14 +158,14 @@ void gs_mistakes_check_paths(lua_State *lua, const struct gs_script_target *targ
     lua_settop(lua, top);
 }
 
-void gs_mistakes_check_length(lua_State *lua) {
+void gs_mistakes_check_length(lua_State *lua, int (*probe)(lua_State *, int, lua_Integer)) {
     struct gs_scripts *room = gs_room_of(lua);
     const int64_t steps_left = room->steps_left;
     if (!gs_script_may_warn(lua) || room->context->has_warned_of_length || gs_fills_is_harmless(lua, GS_USE_LENGTH)) {
         return;
     }
     room->steps_left = GS_SCRIPT_STEPS_MAX;
-    if (lua_geti(lua, 1, lua_tointeger(lua, -1) + 1) != LUA_TNIL) {
+    if (probe(lua, 1, lua_tointeger(lua, -1) + 1) != LUA_TNIL) {
         room->context->has_warned_of_length = true;
         gs_script_warn(lua, "# counts the members of this map, and the key #map + 1 is in use: search for a free key, "
                             "or use table.insert");
@@ -183,8 +183,13 @@ void gs_mistakes_check_ipairs(lua_State *lua, int index, lua_Integer visited, lu
         room->steps_left = GS_SCRIPT_STEPS_MAX;
         lua_pushcfunction(lua, count);
         lua_pushvalue(lua, index);
-        lua_call(lua, 1, 1);
-        members = lua_tointeger(lua, -1);
+        members = lua_pcall(lua, 1, 1, 0) == LUA_OK ? lua_tointeger(lua, -1) : 0; /* A state can have too many. */
+        if (room->error != 0) {
+            gs_room_abort(lua, room->error);
+        }
+        if (room->host_steps != NULL) {
+            *room->host_steps = 0;
+        }
         room->steps_left = steps_left;
     } else if (gs_script_may_warn(lua) && gs_keys_read_mark(lua, index) > GS_MARK_LIST) {
         for (lua_pushnil(lua); members <= visited && lua_next(lua, index) != 0; lua_pop(lua, 1)) {

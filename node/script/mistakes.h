@@ -23,8 +23,9 @@ void gs_mistakes_check_deletion(lua_State *lua, const struct gs_script_target *t
 void gs_mistakes_check_paths(lua_State *lua, const struct gs_script_target *target, int list, struct gs_slice ops);
 void gs_mistakes_check_entries_path(lua_State *lua, int path);
 
-/* Warns if the map at stack index 1 has the key after its length, which is on top of the stack. It costs no steps. */
-void gs_mistakes_check_length(lua_State *lua);
+/* Warns if the map at stack index 1 has the key after its length, which is on top of the stack. It costs no steps.
+ * `probe` is like lua_geti, but may push any value. */
+void gs_mistakes_check_length(lua_State *lua, int (*probe)(lua_State *, int, lua_Integer));
 /* Warns if ipairs has ended after `visited` members of a map that has more. `count` returns the length of a proxy, and
  * is NULL for a table. It costs no steps. */
 void gs_mistakes_check_ipairs(lua_State *lua, int index, lua_Integer visited, lua_CFunction count);

@@ -664,6 +664,19 @@ static int action_index(lua_State *lua) {
     return 1;
 }
 
+/* Does not load the member, because a long string would count against the limits of the run. */
+static int probe_member(lua_State *lua, int index, lua_Integer key) {
+    struct seen *seen = lua_touserdata(lua, index);
+    struct gs_slice names[GS_PATH_DEPTH_MAX];
+    lua_pushinteger(lua, key);
+    const struct gs_slice name = gs_keys_name(lua, lua_gettop(lua));
+    const bool has =
+        seen->source == NULL
+            ? search(lua, seen, name, &(const uint8_t *){NULL}) < seen->count
+            : find(lua, seen->source, &seen->path, name, seen->source->peek != NULL, names).kind != GS_SCRIPT_ABSENT;
+    return has ? LUA_TSTRING : LUA_TNIL;
+}
+
 static int action_length(lua_State *lua) {
     const struct seen *seen = lua_touserdata(lua, 1);
     if (seen->is_list) {
@@ -671,7 +684,7 @@ static int action_length(lua_State *lua) {
     }
     if (!gs_keys_push_border(lua)) {
         (void)seen_length(lua);
-        gs_mistakes_check_length(lua);
+        gs_mistakes_check_length(lua, probe_member);
     }
     return 1;
 }

@@ -127,6 +127,8 @@ class Keys(Case):
                 path = define(self.node, f"local t = {source} {code}", keys=declared)
                 answer = succeed(self.node.call("POST", path, state)).json
                 self.assertEqual((answer["result"], "warning" in answer), (result, warns), (code, keys, source))
+        id = self.create("loose", {"bag": {"2": "x" * 140000}})
+        self.assertEqual(self.result(f"return #ctx.read('loose', '{id}').bag"), 1)
 
     def test_every_source_of_numbered_keys_obeys_the_action(self):
         """Each gives integers in numeric order, or strings. Strings that nobody has chosen get a warning."""
