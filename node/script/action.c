@@ -121,9 +121,8 @@ int gs_script_compile_action(struct gs_scripts *scripts, struct gs_slice source,
 /* True if the field that begins after `token` is the last one of its table. */
 static bool is_last_field(struct gs_slice source, struct gs_token *token) {
     for (int depth = 0; (*token = gs_token_next(source, *token)).kind != GS_TOKEN_END;) {
-        const int symbol = token->kind == GS_TOKEN_SYMBOL ? token->text.bytes[0] : 0;
-        depth += (symbol == '(' || symbol == '[' || symbol == '{') - (symbol == ')' || symbol == ']' || symbol == '}');
-        if (depth < 0 || (depth == 0 && (symbol == ',' || symbol == ';'))) {
+        depth += gs_token_is_any(token->text, "( [ {") - gs_token_is_any(token->text, ") ] }");
+        if (depth < 0 || (depth == 0 && gs_token_is_any(token->text, ", ;"))) {
             return depth < 0 || gs_slice_is(gs_token_next(source, *token).text, "}");
         }
     }
@@ -147,7 +146,7 @@ bool gs_script_names_changes(struct gs_slice source) {
 static bool precedes_nil(struct gs_slice source, struct gs_token comma) {
     const struct gs_token value = gs_token_next(source, comma);
     const struct gs_slice next = gs_token_next(source, value).text;
-    return gs_slice_is(value.text, "nil") && (gs_slice_is(next, ")") || gs_slice_is(next, ","));
+    return gs_slice_is(value.text, "nil") && gs_token_is_any(next, ") ,");
 }
 
 bool gs_script_lists_rows(struct gs_slice source) {
@@ -155,19 +154,17 @@ bool gs_script_lists_rows(struct gs_slice source) {
     unsigned depth = 0; /* of the brackets that are open since the latest ".data" */
     unsigned commas = 0;
     for (struct gs_token token; (token = gs_token_next(source, last[1])).kind != GS_TOKEN_END;) {
-        const bool is_sign = token.kind == GS_TOKEN_SYMBOL && token.text.length == 1;
-        const char sign = is_sign ? (char)token.text.bytes[0] : ' ';
-        if (sign == '(' && gs_slice_is(last[0].text, ".") && gs_slice_is(last[1].text, "data")) {
+        if (gs_slice_is(token.text, "(") && gs_slice_is(last[0].text, ".") && gs_slice_is(last[1].text, "data")) {
             depth = 1;
             commas = 0;
-        } else if (depth > 0 && (sign == '(' || sign == '{' || sign == '[')) {
+        } else if (depth > 0 && gs_token_is_any(token.text, "( [ {")) {
             depth++;
-        } else if (((depth > 0 && (sign == ')' || sign == '}' || sign == ']') && --depth == 0) ||
-                    (depth == 1 && sign == ',' && precedes_nil(source, token))) &&
+        } else if (((depth > 0 && gs_token_is_any(token.text, ") ] }") && --depth == 0) ||
+                    (depth == 1 && gs_slice_is(token.text, ",") && precedes_nil(source, token))) &&
                    commas == 1 && gs_slice_is(gs_token_plain_text(last[1]), "*")) {
             return true;
         }
-        commas += depth == 1 && sign == ',';
+        commas += depth == 1 && gs_slice_is(token.text, ",");
         last[0] = last[1];
         last[1] = token;
     }

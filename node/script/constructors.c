@@ -51,18 +51,10 @@ void gs_constructors_finish(lua_State *lua) {
 
 /* True if a constructor after this token is the argument of a call, as in f{…}, which then needs parentheses. */
 static bool ends_function(struct gs_token token) {
-    static const char *const keywords[] = {"and", "do", "else",   "elseif", "end",  "if",    "in",
-                                           "not", "or", "repeat", "return", "then", "until", "while"};
     if (token.kind != GS_TOKEN_WORD) {
-        return token.kind == GS_TOKEN_STRING || gs_slice_is(token.text, ")") || gs_slice_is(token.text, "]") ||
-               gs_slice_is(token.text, "}");
+        return token.kind == GS_TOKEN_STRING || gs_token_is_any(token.text, ") ] }");
     }
-    for (size_t i = 0; i < sizeof keywords / sizeof *keywords; i++) {
-        if (gs_slice_is(token.text, keywords[i])) {
-            return false;
-        }
-    }
-    return true;
+    return !gs_token_is_any(token.text, "and do else elseif end if in not or repeat return then until while");
 }
 
 /* True for a constructor that is returned, as in `return {gold = gold}`, unless it begins like a list. Also true for
@@ -79,7 +71,7 @@ static bool is_noted_constructor(struct gs_slice source, struct gs_token previou
 /* True if `bracket` begins a key of a constructor, other than a numeral. */
 static bool is_computed_key(struct gs_slice source, struct gs_token previous, struct gs_token bracket) {
     const struct gs_token key = gs_token_next(source, bracket);
-    return (gs_slice_is(previous.text, "{") || gs_slice_is(previous.text, ",") || gs_slice_is(previous.text, ";")) &&
+    return gs_token_is_any(previous.text, "{ , ;") &&
            (key.kind != GS_TOKEN_NUMBER || !gs_slice_is(gs_token_next(source, key).text, "]"));
 }
 

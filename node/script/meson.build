@@ -25,6 +25,7 @@ script_lib = static_library(
     'tables.c',
     'text.c',
     'values.c',
+    'analysis/facts.c',
     'analysis/lint.c',
     'analysis/lint_keys.c',
     'analysis/lint_shapes.c',

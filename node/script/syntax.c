@@ -160,6 +160,30 @@ struct gs_token gs_token_next(struct gs_slice source, struct gs_token previous) 
                              (size_t)(place.at - source.bytes), place.line};
 }
 
+bool gs_token_is_any(struct gs_slice text, const char *words) {
+    while (*words != '\0') {
+        size_t length = 1;
+        while (words[length] != ' ' && words[length] != '\0') {
+            length++;
+        }
+        if (length == text.length && (uint8_t)*words == *text.bytes && memcmp(words, text.bytes, length) == 0) {
+            return true;
+        }
+        words += length + (words[length] == ' ' ? 1 : 0);
+    }
+    return false;
+}
+
+int gs_token_priority(struct gs_token token) {
+    static const char *const levels[] = {"or", "and", "< > <= >= ~= ==", "|", "~", "&", "<< >>",
+                                         "..", "+ -", "* / // %",        "^"};
+    int priority = sizeof levels / sizeof *levels;
+    while (priority > 0 && !gs_token_is_any(token.text, levels[priority - 1])) {
+        priority--;
+    }
+    return priority;
+}
+
 struct gs_slice gs_token_plain_text(struct gs_token token) {
     const bool is_plain = token.kind == GS_TOKEN_STRING && token.text.length > 2 && token.text.bytes[0] != '[' &&
                           memchr(token.text.bytes, '\\', token.text.length) == NULL;
@@ -183,7 +207,7 @@ bool gs_require_find_next(struct gs_slice source, struct gs_require *found) {
             *found = (struct gs_require){literal_argument(source, next), token.line, token.end};
             return true;
         }
-        is_member = gs_slice_is(token.text, ".") || gs_slice_is(token.text, ":");
+        is_member = gs_token_is_any(token.text, ". :");
         token = next;
     }
     return false;

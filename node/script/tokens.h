@@ -25,6 +25,13 @@ struct gs_token {
 /* Returns the token after `previous`, or the first token if `previous` is zeroed. The source need not be valid. */
 struct gs_token gs_token_next(struct gs_slice source, struct gs_token previous);
 
+/* True if the text is one of the `words`, which single spaces separate. */
+bool gs_token_is_any(struct gs_slice text, const char *words);
+
+/* Returns how tightly a binary operator binds, from 1 for `or`, and 0 for any other token. */
+int gs_token_priority(struct gs_token token);
+enum { GS_TOKEN_UNARY_PRIORITY = 10 }; /* Only `^` binds more tightly than a unary operator. */
+
 /* Returns the value of a quoted string that has no escapes, and an empty slice for any other token. */
 struct gs_slice gs_token_plain_text(struct gs_token token);
 

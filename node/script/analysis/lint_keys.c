@@ -1,9 +1,5 @@
 #include "node/script/analysis/lint_keys.h"
 
-#include <globalstate/error.h>
-
-#include <stdio.h>
-
 enum { ONE_DIGIT_MAX = 9 }; /* Up to here, the order of texts is that of numbers. */
 
 bool gs_lint_keys_is_string(struct gs_shape shape) {
@@ -11,8 +7,8 @@ bool gs_lint_keys_is_string(struct gs_shape shape) {
            shape.kind == GS_SHAPE_NAME || shape.kind == GS_SHAPE_MEMBER;
 }
 
-static enum gs_lint_type type_of(const struct gs_shapes *shapes, struct gs_shape shape) {
-    const struct gs_lint_catalog *catalog = shapes->catalog;
+static enum gs_lint_type type_of(const struct gs_facts *facts, struct gs_shape shape) {
+    const struct gs_lint_catalog *catalog = facts->lint->catalog;
     const struct gs_path path = {.depth = shape.depth, .names = shape.names};
     switch (shape.kind) {
     case GS_SHAPE_NUMBER:
@@ -30,79 +26,77 @@ static enum gs_lint_type type_of(const struct gs_shapes *shapes, struct gs_shape
     }
 }
 
-static bool has_integer_ids(const struct gs_shapes *shapes, struct gs_shape table) {
+static bool has_integer_ids(const struct gs_facts *facts, struct gs_shape table) {
     const struct gs_shape ids = {
         .kind = GS_SHAPE_ROW, .name = table.name, .depth = 1, .names = {gs_slice_make("id", 2)}};
-    return type_of(shapes, ids) == GS_LINT_NUMBER;
+    return type_of(facts, ids) == GS_LINT_NUMBER;
 }
 
-struct gs_shape gs_lint_keys_of(const struct gs_shapes *shapes, struct gs_shape iterator) {
+struct gs_shape gs_lint_keys_of(struct gs_facts *facts, struct gs_shape iterator) {
     const enum gs_lint_type type =
-        iterator.has_keys && shapes->declared_keys != NULL ? type_of(shapes, iterator) : GS_LINT_UNKNOWN;
+        iterator.has_keys && facts->lint->is_action ? type_of(facts, iterator) : GS_LINT_UNKNOWN;
     if (type == GS_LINT_INTEGER_MAP) {
         return (struct gs_shape){.kind = GS_SHAPE_ID};
     }
     if (type != GS_LINT_MAP && type != GS_LINT_UNDECLARED) {
         return (struct gs_shape){0};
     }
-    if (shapes->declared_keys(shapes->context) != GS_LINT_KEYS_INTEGER) {
+    if (gs_facts_ask(facts, GS_FACT_DECLARED_KEYS, NAME(""), NAME("")) != GS_LINT_KEYS_INTEGER) {
         return (struct gs_shape){.kind = type == GS_LINT_MAP ? GS_SHAPE_NAME : GS_SHAPE_UNKNOWN};
     }
-    const bool may_be_integer = iterator.kind != GS_SHAPE_TABLE || has_integer_ids(shapes, iterator);
+    const bool may_be_integer = iterator.kind != GS_SHAPE_TABLE || has_integer_ids(facts, iterator);
     return (struct gs_shape){.kind = may_be_integer ? GS_SHAPE_ID : GS_SHAPE_UNKNOWN};
 }
 
-void gs_lint_keys_note(const struct gs_shapes *shapes, struct gs_shape table, struct gs_shape key, int line) {
+void gs_lint_keys_note(struct gs_facts *facts, struct gs_shape table, struct gs_shape key, int line) {
     if (table.kind != GS_SHAPE_LITERAL) {
         return;
     }
     struct gs_shape_literal *literal = table.literal;
     /* A computed number, or one from a state, is more likely a position. */
-    const bool is_id = key.kind == GS_SHAPE_ID || (key.kind == GS_SHAPE_ROW && type_of(shapes, key) == GS_LINT_NUMBER);
+    const bool is_id = key.kind == GS_SHAPE_ID || (key.kind == GS_SHAPE_ROW && type_of(facts, key) == GS_LINT_NUMBER);
     literal->has_other_keys = literal->has_other_keys || !is_id;
     literal->id_line = line;
 }
 
 /* A set has no useful order, so an argument is hardly a position in it. */
-void gs_lint_keys_check_index(const struct gs_shapes *shapes, struct gs_shape table, struct gs_shape key, int line) {
-    const enum gs_lint_type type = table.kind == GS_SHAPE_STATE ? type_of(shapes, table) : GS_LINT_UNKNOWN;
+void gs_lint_keys_check_index(struct gs_facts *facts, struct gs_shape table, struct gs_shape key, int line) {
+    const enum gs_lint_type type = table.kind == GS_SHAPE_STATE ? type_of(facts, table) : GS_LINT_UNKNOWN;
     if ((type == GS_LINT_SET && key.kind == GS_SHAPE_INPUT) ||
-        ((type == GS_LINT_SET || type == GS_LINT_LIST) && type_of(shapes, key) == GS_LINT_STRING)) {
-        shapes->report(shapes->context, line,
-                       "a string finds nothing in a set, list, log or leaderboard; search it with ipairs, or use "
-                       "tonumber for a position");
+        ((type == GS_LINT_SET || type == GS_LINT_LIST) && type_of(facts, key) == GS_LINT_STRING)) {
+        gs_facts_report(facts, line,
+                        "a string finds nothing in a set, list, log or leaderboard; search it with ipairs, or use "
+                        "tonumber for a position");
     }
 }
 
-void gs_lint_keys_check_order(const struct gs_shapes *shapes, struct gs_shape iterator, int line) {
-    const struct gs_lint_catalog *catalog = shapes->catalog;
-    const enum gs_lint_type checked = shapes->declared_keys == NULL ? type_of(shapes, iterator) : GS_LINT_UNKNOWN;
+void gs_lint_keys_check_order(struct gs_facts *facts, struct gs_shape iterator, int line) {
+    const struct gs_lint_catalog *catalog = facts->lint->catalog;
+    const enum gs_lint_type checked = !facts->lint->is_action ? type_of(facts, iterator) : GS_LINT_UNKNOWN;
     if (!iterator.has_keys && (checked == GS_LINT_MAP || checked == GS_LINT_INTEGER_MAP ||
                                (iterator.kind == GS_SHAPE_PAGE && iterator.depth == 0))) {
-        shapes->report(shapes->context, line, "ipairs finds nothing in this map; use pairs, or a page's `entries`");
+        gs_facts_report(facts, line, "ipairs finds nothing in this map; use pairs, or a page's `entries`");
     }
-    if (iterator.kind == GS_SHAPE_TABLE && iterator.has_keys && catalog != NULL && shapes->declared_keys != NULL &&
-        shapes->declared_keys(shapes->context) == GS_LINT_KEYS_UNDECLARED &&
+    if (iterator.kind == GS_SHAPE_TABLE && iterator.has_keys && catalog != NULL && facts->lint->is_action &&
+        gs_facts_ask(facts, GS_FACT_DECLARED_KEYS, NAME(""), NAME("")) == GS_LINT_KEYS_UNDECLARED &&
         catalog->count_sequence(catalog->context, iterator.name) > ONE_DIGIT_MAX) {
-        char text[GS_PROBLEM_DETAIL_MAX];
-        (void)snprintf(
-            text, sizeof text,
+        gs_facts_report(
+            facts, line,
             "pairs visits the table %.*s in the order \"1\", \"10\", \"2\"; declare \"keys\":\"integer\" for "
             "the action, or \"keys\":\"string\" to accept that",
-            (int)iterator.name.length, (const char *)iterator.name.bytes);
-        shapes->report(shapes->context, line, text);
+            TEXT(iterator.name));
     }
 }
 
-void gs_lint_keys_check_equality(const struct gs_shapes *shapes, struct gs_shape a, struct gs_shape b, int line) {
+void gs_lint_keys_check_equality(struct gs_facts *facts, struct gs_shape a, struct gs_shape b, int line) {
     const bool is_first = a.kind == GS_SHAPE_NAME || a.kind == GS_SHAPE_MEMBER;
     const enum gs_shape_kind kind = is_first ? a.kind : b.kind;
-    if ((kind == GS_SHAPE_NAME || kind == GS_SHAPE_MEMBER) && type_of(shapes, is_first ? b : a) == GS_LINT_NUMBER) {
-        shapes->report(shapes->context, line,
-                       kind == GS_SHAPE_MEMBER
-                           ? "a leaderboard's member is a string, which never equals a number; use tostring"
-                           : "the key from pairs is a string, which never equals a number; declare "
-                             "\"keys\":\"integer\" for the action");
+    if ((kind == GS_SHAPE_NAME || kind == GS_SHAPE_MEMBER) && type_of(facts, is_first ? b : a) == GS_LINT_NUMBER) {
+        gs_facts_report(facts, line,
+                        kind == GS_SHAPE_MEMBER
+                            ? "a leaderboard's member is a string, which never equals a number; use tostring"
+                            : "the key from pairs is a string, which never equals a number; declare "
+                              "\"keys\":\"integer\" for the action");
     }
 }
 
@@ -110,37 +104,35 @@ static bool has_only_ids(struct gs_shape value) {
     return value.kind == GS_SHAPE_LITERAL && value.literal->id_line > 0 && !value.literal->has_other_keys;
 }
 
-static void report_ids(const struct gs_shapes *shapes, struct gs_shape_literal *literal, int line) {
-    char text[GS_PROBLEM_DETAIL_MAX];
-    (void)snprintf(text, sizeof text,
-                   "the table that line %d fills becomes a list if its keys are 1 to n, and fails with other numbers; "
-                   "create it with json.map() or json.list()",
-                   literal->id_line);
-    shapes->report(shapes->context, line, text);
+static void report_ids(struct gs_facts *facts, struct gs_shape_literal *literal, int line) {
+    gs_facts_report(facts, line,
+                    "the table that line %d fills becomes a list if its keys are 1 to n, and fails with other numbers; "
+                    "create it with json.map() or json.list()",
+                    literal->id_line);
     literal->has_other_keys = true; /* one finding is enough */
 }
 
-static void check_returned(struct gs_shapes *shapes, struct gs_shape value, int line) {
-    if (value.kind != GS_SHAPE_LITERAL || value.literal->visit == shapes->visits) {
+static void check_returned(struct gs_facts *facts, struct gs_shape value, int line) {
+    if (value.kind != GS_SHAPE_LITERAL || value.literal->visit == facts->visits) {
         return;
     }
-    value.literal->visit = shapes->visits;
+    value.literal->visit = facts->visits;
     if (has_only_ids(value)) {
-        report_ids(shapes, value.literal, line);
+        report_ids(facts, value.literal, line);
     }
-    for (const struct gs_shape_item *item = value.literal->first; item != NULL && gs_shape_spend(shapes);
+    for (const struct gs_shape_item *item = value.literal->first; item != NULL && gs_shape_spend(facts);
          item = item->next) {
-        check_returned(shapes, item->value, line);
+        check_returned(facts, item->value, line);
     }
 }
 
-void gs_lint_keys_check_result(struct gs_shapes *shapes, struct gs_shape result, int line) {
-    shapes->visits++;
-    check_returned(shapes, result, line);
+void gs_lint_keys_check_result(struct gs_facts *facts, struct gs_shape result, int line) {
+    facts->visits++;
+    check_returned(facts, result, line);
 }
 
-void gs_lint_keys_check_stored(const struct gs_shapes *shapes, struct gs_shape field, struct gs_shape value, int line) {
-    if (has_only_ids(value) && type_of(shapes, field) == GS_LINT_UNDECLARED) {
-        report_ids(shapes, value.literal, line);
+void gs_lint_keys_check_stored(struct gs_facts *facts, struct gs_shape field, struct gs_shape value, int line) {
+    if (has_only_ids(value) && type_of(facts, field) == GS_LINT_UNDECLARED) {
+        report_ids(facts, value.literal, line);
     }
 }

@@ -61,20 +61,7 @@ struct gs_shape_literal {
     uint32_t visit;      /* the last value of `visits` at which it was examined */
 };
 
-/* One analysis. All members are borrowed. */
-struct gs_shapes {
-    const struct gs_lint_catalog *catalog; /* or NULL */
-    struct gs_arena *arena;
-    void (*report)(void *context, int line, const char *text);
-    /* Returns whether the code unsets a field of this name, as a migration does. `unsets` records that it does. */
-    bool (*is_unset)(void *context, struct gs_slice field, bool unsets);
-    /* Returns whether the code tests for the absence of an entry in a map of this name. */
-    bool (*is_tested)(void *context, struct gs_slice map);
-    enum gs_lint_keys (*declared_keys)(void *context); /* NULL for a check */
-    void *context;
-    uint32_t visits, work; /* initially 0 */
-    int error;             /* output: 0 or GS_ENOMEM */
-};
+struct gs_facts; /* facts.h */
 
 /* A call of a function of `ctx` or of the sandbox. `name` has no table, as in "insert", and is empty for any other. */
 struct gs_shape_call {
@@ -85,7 +72,7 @@ struct gs_shape_call {
 };
 
 /* Counts one unit of work. Returns false beyond the limit. */
-bool gs_shape_spend(struct gs_shapes *shapes);
+bool gs_shape_spend(struct gs_facts *facts);
 
 struct gs_shape gs_shape_function(struct gs_slice library, struct gs_slice name, int result);
 /* Returns the text of a constant string, and otherwise an empty slice. */
@@ -97,25 +84,25 @@ struct gs_shape gs_shape_detach(struct gs_shape shape);
 /* Returns the shape of a value that is one of the two. */
 struct gs_shape gs_shape_join(struct gs_shape a, struct gs_shape b);
 /* Returns the result of the binary operator `sign`. */
-struct gs_shape gs_shape_combine(struct gs_shapes *shapes, struct gs_slice sign, struct gs_shape a, struct gs_shape b);
+struct gs_shape gs_shape_combine(struct gs_facts *facts, struct gs_slice sign, struct gs_shape a, struct gs_shape b);
+/* Records the operand of `not`, `or` or `==`, if it is an entry of a state's map. */
+void gs_shape_note_test(struct gs_facts *facts, struct gs_shape entry);
 
 /* Reads a member, whose `name` is empty if it is computed, and reports it if it cannot exist. A missing row is reported
  * only if the code `is_indexed` further, because designers may add and remove a row for which the code tests. */
-struct gs_shape gs_shape_member(struct gs_shapes *shapes, struct gs_shape shape, struct gs_slice name, bool is_indexed,
+struct gs_shape gs_shape_member(struct gs_facts *facts, struct gs_shape shape, struct gs_slice name, bool is_indexed,
                                 int line);
 /* Returns the second variable of a `for` loop over `iterator`. */
-struct gs_shape gs_shape_element(struct gs_shapes *shapes, struct gs_shape iterator);
+struct gs_shape gs_shape_element(struct gs_facts *facts, struct gs_shape iterator);
 
-struct gs_shape gs_shape_new_literal(struct gs_shapes *shapes);
-/* Adds an item of the constructor. `key` is NULL for an element of the list, and empty if it is computed. */
-void gs_shape_add(struct gs_shapes *shapes, struct gs_shape table, const struct gs_slice *key, struct gs_shape value,
+struct gs_shape gs_shape_new_literal(struct gs_facts *facts);
+/* Adds an item to a literal. `key` is NULL for an element of the list, and empty if it is computed. */
+void gs_shape_add(struct gs_facts *facts, struct gs_shape table, const struct gs_slice *key, struct gs_shape value,
                   int line);
 /* Handles an assignment to any member of `table`. */
-void gs_shape_store(struct gs_shapes *shapes, struct gs_shape table, struct gs_shape value);
+void gs_shape_store(struct gs_facts *facts, struct gs_shape table, struct gs_shape value);
 
-/* Appends an argument. */
-void gs_shape_pass(struct gs_shape_call *call, struct gs_shape argument, int line);
 /* Reports the paths of the call that cannot exist, and returns its result. */
-struct gs_shape gs_shape_call(struct gs_shapes *shapes, const struct gs_shape_call *call);
+struct gs_shape gs_shape_call(struct gs_facts *facts, const struct gs_shape_call *call);
 
 #endif

@@ -1,52 +1,48 @@
 #include "node/script/analysis/outline.h"
 
-#include <globalstate/error.h>
-
 #include <string.h>
 
 enum { MARGIN = 4 };
-enum { ANY_USE, DEFINITIONS }; /* the groups that belong to no variable */
+enum { STEPS_BASE = 1000000, STEPS_PER_TOKEN = 200 }; /* the limit of work */
+enum { ANY_USE, DEFINITIONS };                        /* the groups that belong to no variable */
 
 /* The occurrences of one word that are in one group. */
 struct gs_outline_chain {
     uint32_t group, first, last;
 };
 
-bool gs_outline_is(const struct gs_outline *outline, uint32_t at, const char *words) {
-    const struct gs_slice text = outline->tokens[at].token.text;
-    outline->step(outline->context);
-    while (*words != '\0') {
-        size_t length = 1;
-        while (words[length] != ' ' && words[length] != '\0') {
-            length++;
-        }
-        if (length == text.length && (uint8_t)*words == *text.bytes && memcmp(words, text.bytes, length) == 0) {
-            return true;
-        }
-        words += length + (words[length] == ' ' ? 1 : 0);
+/* Every small unit of work calls it. */
+static void count_step(const struct gs_outline *outline) {
+    if (++outline->facts->outline_work > STEPS_BASE + ((uint64_t)STEPS_PER_TOKEN * outline->count)) {
+        lua_pushnil(outline->facts->lua);
+        (void)lua_error(outline->facts->lua);
     }
-    return false;
+}
+
+bool gs_outline_is(const struct gs_outline *outline, uint32_t at, const char *words) {
+    count_step(outline);
+    return gs_token_is_any(outline->tokens[at].token.text, words);
 }
 
 bool gs_outline_is_same(const struct gs_outline *outline, uint32_t a, uint32_t b) {
-    outline->step(outline->context);
+    count_step(outline);
     return gs_slice_compare(outline->tokens[a].token.text, outline->tokens[b].token.text) == 0;
 }
 
 bool gs_outline_is_operator(const struct gs_outline *outline, uint32_t at) {
-    return gs_outline_is(outline, at, "or and < > <= >= ~= == | ~ & << >> .. + - * / // % ^");
+    count_step(outline);
+    return gs_token_priority(outline->tokens[at].token) > 0;
 }
 
-int gs_outline_add(struct gs_outline *outline, struct gs_outline_source source, struct gs_arena *arena) {
-    const struct gs_outline_source *kept = gs_arena_copy(arena, &source, sizeof source);
+void gs_outline_add(struct gs_outline *outline) {
+    const struct gs_facts *facts = outline->facts;
+    const struct gs_outline_source source = {facts->library, facts->source};
+    const struct gs_outline_source *kept = gs_facts_need(facts, gs_arena_copy(facts->arena, &source, sizeof source));
     const uint32_t start = outline->count + MARGIN - 1;
     struct gs_token token = {0};
     for (uint32_t outer = 0, empty_count = 0; empty_count < 2 * MARGIN; outline->count++) {
         const uint32_t at = outline->count;
-        if (kept == NULL ||
-            gs_arena_grow(arena, (void *)&outline->tokens, at, &outline->capacity, 256, sizeof *outline->tokens) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_facts_grow(facts, (void *)&outline->tokens, at, &outline->capacity, sizeof *outline->tokens);
         token = at > start && empty_count == MARGIN ? gs_token_next(source.text, token) : (struct gs_token){0};
         empty_count += token.kind == GS_TOKEN_END ? 1 : 0;
         outline->tokens[at] = (struct gs_outline_token){.token = token, .source = kept, .outer = outer};
@@ -57,7 +53,6 @@ int gs_outline_add(struct gs_outline *outline, struct gs_outline_source source, 
             outer = outline->tokens[outer].outer;
         }
     }
-    return 0;
 }
 
 uint32_t gs_outline_skip(const struct gs_outline *outline, uint32_t at) {
@@ -272,7 +267,7 @@ static void index_word(const struct gs_outline *outline, uint32_t at) {
     }
 }
 
-int gs_outline_index(struct gs_outline *outline, struct gs_arena *arena) {
+void gs_outline_index(struct gs_outline *outline) {
     size_t word_count = 0;
     for (uint32_t at = 0; at < outline->count; at++) {
         word_count += outline->tokens[at].token.kind == GS_TOKEN_WORD ? 1 : 0;
@@ -281,10 +276,8 @@ int gs_outline_index(struct gs_outline *outline, struct gs_arena *arena) {
     while (size <= 4 * word_count) { /* A word is in at most three chains. */
         size *= 2;
     }
-    outline->chains = gs_arena_alloc(arena, size * sizeof *outline->chains);
-    if (outline->chains == NULL) {
-        return GS_ENOMEM;
-    }
+    outline->chains =
+        gs_facts_need(outline->facts, gs_arena_alloc(outline->facts->arena, size * sizeof *outline->chains));
     memset(outline->chains, 0, size * sizeof *outline->chains);
     outline->chain_mask = (uint32_t)size - 1;
     for (uint32_t at = 0; at < outline->count; at++) {
@@ -292,5 +285,4 @@ int gs_outline_index(struct gs_outline *outline, struct gs_arena *arena) {
             index_word(outline, at);
         }
     }
-    return 0;
 }

@@ -5,7 +5,7 @@
 #ifndef GS_NODE_SCRIPT_ANALYSIS_OUTLINE_H
 #define GS_NODE_SCRIPT_ANALYSIS_OUTLINE_H
 
-#include "node/script/tokens.h"
+#include "node/script/analysis/facts.h"
 
 struct gs_outline_source {
     struct gs_slice library, text;
@@ -33,21 +33,19 @@ struct gs_outline_token {
     uint32_t scope;                  /* the innermost declaration of the word before it, even if not yet in effect */
 };
 
-/* Zero-initialize it, and set `step`. */
+/* Zero-initialize it, and set `facts`. The functions raise a Lua error if memory runs out, or at the limit of work. */
 struct gs_outline {
     struct gs_outline_token *tokens;
     uint32_t count, capacity;
     struct gs_outline_chain *chains; /* a hash table */
     uint32_t chain_mask;
-    /* Every small unit of work calls it. It may leave with a long jump. */
-    void (*step)(void *context);
-    void *context;
+    struct gs_facts *facts;
 };
 
-/* Borrows the texts. Returns 0 or GS_ENOMEM. */
-int gs_outline_add(struct gs_outline *outline, struct gs_outline_source source, struct gs_arena *arena);
-/* Builds the index, after the last source has been added. Returns 0 or GS_ENOMEM. */
-int gs_outline_index(struct gs_outline *outline, struct gs_arena *arena);
+/* Adds the current source of `facts`, and borrows its texts. */
+void gs_outline_add(struct gs_outline *outline);
+/* Builds the index, after the last source has been added. */
+void gs_outline_index(struct gs_outline *outline);
 
 /* True if the token is one of the `words`, which single spaces separate. */
 bool gs_outline_is(const struct gs_outline *outline, uint32_t at, const char *words);

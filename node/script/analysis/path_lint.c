@@ -2,8 +2,6 @@
 
 #include "node/script/analysis/outline.h"
 
-#include <globalstate/codec.h>
-
 #define NO_VALUE                                                                                                      \
     "if the last expression of this path yields no value, the path addresses its parent; put the value into a local " \
     "variable, and write {\"bag\", name}"
@@ -29,30 +27,17 @@ enum {
     ANSWER_IS_YES = IS_REPORTED << 2
 };
 enum { DEPTH_MAX = 48, MOVE_TARGET = 4 };
-enum { STEPS_BASE = 1000000, STEPS_PER_TOKEN = 200 }; /* the limit of work */
 
 struct analysis {
     struct gs_outline code;
-    lua_State *lua;
     struct gs_lint *lint;
-    struct gs_arena *arena;
-    uint32_t finding_capacity;
     unsigned depth;
-    uint64_t step_count;
     uint32_t path_word;    /* any occurrence of `path` */
     uint32_t last_checked; /* by is_accepted */
     bool is_last_accepted;
 };
 
 static void trace(struct analysis *analysis, uint32_t at, unsigned mode);
-
-static void count_step(void *context) {
-    struct analysis *analysis = context;
-    if (++analysis->step_count > STEPS_BASE + ((uint64_t)STEPS_PER_TOKEN * analysis->code.count)) {
-        lua_pushnil(analysis->lua);
-        (void)lua_error(analysis->lua);
-    }
-}
 
 static bool is(const struct analysis *analysis, uint32_t at, const char *words) {
     return gs_outline_is(&analysis->code, at, words);
@@ -89,15 +74,10 @@ static bool add_mark(struct analysis *analysis, uint32_t at, uint32_t mark) {
 
 static void report(struct analysis *analysis, uint32_t at, const char *text) {
     const struct gs_outline_token *each = &analysis->code.tokens[at];
-    struct gs_lint *lint = analysis->lint;
-    if (!add_mark(analysis, at, IS_REPORTED) || is_accepted(analysis, at)) {
-        return;
+    if (add_mark(analysis, at, IS_REPORTED) && !is_accepted(analysis, at)) {
+        gs_facts_add_finding(analysis->code.facts,
+                             (struct gs_lint_finding){each->source->library, each->token.line, text});
     }
-    if (gs_arena_grow(analysis->arena, (void *)&lint->findings, lint->finding_count, &analysis->finding_capacity, 16,
-                      sizeof *lint->findings) != 0) {
-        gs_room_abort(analysis->lua, GS_ENOMEM);
-    }
-    lint->findings[lint->finding_count++] = (struct gs_lint_finding){each->source->library, each->token.line, text};
 }
 
 static bool is_reassigned(struct analysis *analysis, uint32_t declaration) {
@@ -536,35 +516,22 @@ static void trace_operation(struct analysis *analysis, uint32_t opening) {
     }
 }
 
-static bool is_loaded(lua_State *lua, struct gs_slice library) {
-    (void)lua_getglobal(lua, "require");
-    lua_pushlstring(lua, (const char *)library.bytes, library.length);
-    const bool is_known = lua_iscfunction(lua, -2) && lua_pcall(lua, 1, 1, 0) == LUA_OK;
-    lua_settop(lua, 0);
-    return is_known;
+static void add_library(void *outline) {
+    gs_outline_add(outline);
 }
 
-void gs_path_lint(lua_State *lua, struct gs_lint *lint, struct gs_arena *arena) {
-    struct analysis analysis = {.lua = lua, .lint = lint, .arena = arena, .finding_capacity = lint->finding_count};
-    analysis.code = (struct gs_outline){.step = count_step, .context = &analysis};
-    struct gs_reader reader;
-    int error = gs_outline_add(&analysis.code, (struct gs_outline_source){gs_slice_make("", 0), lint->source}, arena);
-    gs_reader_init(&reader, lint->libraries.bytes, lint->libraries.length);
-    for (uint32_t left = lint->libraries.length > 0 ? gs_read_map(&reader, UINT32_MAX) : 0; left > 0; left--) {
-        const struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
-        const struct gs_slice text = gs_read_str(&reader, SIZE_MAX);
-        if (error == 0 && is_loaded(lua, name)) {
-            error = gs_outline_add(&analysis.code, (struct gs_outline_source){name, text}, arena);
-        }
+void gs_path_lint(struct gs_facts *facts) {
+    struct analysis analysis = {.code.facts = facts, .lint = facts->lint};
+    gs_outline_add(&analysis.code);
+    (void)lua_getglobal(facts->lua, "require");
+    if (lua_iscfunction(facts->lua, -1)) { /* A replacement cannot tell which libraries Lua has compiled. */
+        gs_facts_visit_libraries(facts, add_library, &analysis.code);
     }
-    for (uint32_t at = 0; error == 0 && analysis.path_word == 0 && at < analysis.code.count; at++) {
+    for (uint32_t at = 0; analysis.path_word == 0 && at < analysis.code.count; at++) {
         if (is(&analysis, at, "path")) {
             analysis.path_word = at;
-            error = gs_outline_index(&analysis.code, arena);
+            gs_outline_index(&analysis.code);
         }
-    }
-    if (error != 0) {
-        gs_room_abort(lua, error);
     }
     for (uint32_t at = 0; analysis.path_word != 0 && at < analysis.code.count; at++) {
         if (is(&analysis, at, "{") && find_field(&analysis, at, "op") != 0) {

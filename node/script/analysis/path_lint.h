@@ -7,11 +7,10 @@
 #ifndef GS_NODE_SCRIPT_ANALYSIS_PATH_LINT_H
 #define GS_NODE_SCRIPT_ANALYSIS_PATH_LINT_H
 
-#include "node/script/analysis/lint.h"
-#include "node/script/room.h"
+#include "node/script/analysis/facts.h"
 
-/* Appends to the findings of `lint`, whose action is loaded in `lua`. It raises a Lua error if memory runs out,
+/* Appends to the findings of an action. It raises a Lua error if memory runs out,
  * or if its work exceeds a limit that is linear in the size of the sources. The findings so far then remain. */
-void gs_path_lint(lua_State *lua, struct gs_lint *lint, struct gs_arena *arena);
+void gs_path_lint(struct gs_facts *facts);
 
 #endif
