@@ -109,8 +109,6 @@ struct gs_slice gs_constructors_rewrite(lua_State *lua, struct gs_slice source) 
         return source;
     }
     gs_buffer_append(out, source.bytes + copied, source.length - copied);
-    if (out->failed != 0) {
-        gs_room_abort(lua, out->failed);
-    }
+    gs_room_check(lua, out->failed);
     return gs_slice_make(out->bytes, out->length);
 }

@@ -28,10 +28,7 @@ static struct gs_script_context *context_of(lua_State *lua) {
 }
 
 struct gs_slice gs_script_context_copy(lua_State *lua, struct gs_slice bytes) {
-    const void *copy = gs_arena_copy(context_of(lua)->call->arena, bytes.bytes, bytes.length);
-    if (copy == NULL) {
-        gs_room_abort(lua, GS_ENOMEM);
-    }
+    const void *copy = gs_room_need(lua, gs_arena_copy(context_of(lua)->call->arena, bytes.bytes, bytes.length));
     return gs_slice_make(copy, bytes.length);
 }
 
@@ -51,9 +48,7 @@ void gs_script_context_finish(lua_State *lua, int error) {
         gs_room_of(lua)->error = error;
         (void)lua_yieldk(lua, 0, 0, call_again);
     }
-    if (error != 0) {
-        gs_room_abort(lua, error);
-    }
+    gs_room_check(lua, error);
     gs_room_spend(lua, CALLBACK_STEPS);
     gs_room_spend_host_steps(lua);
 }
@@ -179,9 +174,7 @@ static struct gs_slice join_paths(lua_State *lua, struct gs_slice ops) {
         return ops;
     }
     gs_buffer_append(out, copied, (size_t)(reader.end - copied));
-    if (out->failed != 0) {
-        gs_room_abort(lua, out->failed);
-    }
+    gs_room_check(lua, out->failed);
     return gs_script_context_copy(lua, gs_slice_make(out->bytes, out->length));
 }
 

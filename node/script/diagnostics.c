@@ -133,10 +133,9 @@ int gs_script_print(lua_State *lua) {
     }
     struct gs_slice *output = &context->outcome->output;
     const size_t before = output->length;
-    output->bytes = output->bytes != NULL ? output->bytes : gs_arena_alloc(context->call->arena, GS_SCRIPT_OUTPUT_MAX);
-    if (output->bytes == NULL) {
-        gs_room_abort(lua, GS_ENOMEM);
-    }
+    output->bytes = output->bytes != NULL
+                        ? output->bytes
+                        : gs_room_need(lua, gs_arena_alloc(context->call->arena, GS_SCRIPT_OUTPUT_MAX));
     for (int i = 1; i <= count && !is_full(lua); i++) {
         append_text(lua, i > 1 ? "\t" : "");
         print_value(lua, i, 0);
@@ -204,11 +203,8 @@ void gs_script_warn_at(lua_State *lua, struct gs_script_site site, const char *m
     for (char *end = strchr(text, '\n'); end != NULL; end = strchr(end, '\n')) {
         *end = ' ';
     }
-    char *lines =
-        warnings->length > 0 ? (char *)warnings->bytes : gs_arena_alloc(context->call->arena, GS_SCRIPT_OUTPUT_MAX);
-    if (lines == NULL) {
-        gs_room_abort(lua, GS_ENOMEM);
-    }
+    char *lines = warnings->length > 0 ? (char *)warnings->bytes
+                                       : gs_room_need(lua, gs_arena_alloc(context->call->arena, GS_SCRIPT_OUTPUT_MAX));
     lines[warnings->length] = '\0';
     gs_lines_add(lines, GS_SCRIPT_OUTPUT_MAX, gs_slice_make(text, strlen(text)));
     *warnings = gs_slice_make(lines, strlen(lines));

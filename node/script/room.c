@@ -180,6 +180,17 @@ void gs_room_abort(lua_State *lua, int error) {
     gs_room_fail(lua, "%s", gs_error_message(error));
 }
 
+void gs_room_check(lua_State *lua, int error) {
+    if (error != 0) {
+        gs_room_abort(lua, error);
+    }
+}
+
+void *gs_room_need(lua_State *lua, void *allocated) {
+    gs_room_check(lua, allocated == NULL ? GS_ENOMEM : 0);
+    return allocated;
+}
+
 const char *gs_room_type(lua_State *lua, int index) {
     return gs_room_name_type(lua, lua_type(lua, index));
 }

@@ -100,6 +100,9 @@ void gs_room_check_time(lua_State *lua);
 
 /* Ends the script with `error`, which is not the script's fault. Does not return. */
 void gs_room_abort(lua_State *lua, int error) __attribute__((noreturn));
+/* These do so unless `error` is 0, and unless the allocation has succeeded, whose result is then returned. */
+void gs_room_check(lua_State *lua, int error);
+void *gs_room_need(lua_State *lua, void *allocated);
 
 /* Ends the script with a reason. Does not return. */
 int gs_room_fail(lua_State *lua, const char *format, ...) __attribute__((format(printf, 2, 3), noreturn));

@@ -93,12 +93,6 @@ static void reach_depth(struct encoder *encoder, uint32_t depth) {
     encoder->result.depth = depth > encoder->result.depth ? depth : encoder->result.depth;
 }
 
-static void check_buffer(lua_State *lua, const struct gs_buffer *buffer) {
-    if (buffer->failed != 0) {
-        gs_room_abort(lua, buffer->failed);
-    }
-}
-
 /* Accounts for the nodes and the depth of a value that is already encoded. */
 static void measure(struct encoder *encoder, struct gs_reader *reader, uint32_t depth) {
     const enum gs_kind kind = gs_peek_kind(reader);
@@ -122,7 +116,7 @@ static void encode_proxy(struct encoder *encoder, int index) {
     const size_t start = encoder->out->length;
     struct gs_reader reader;
     gs_script_proxy_write(encoder->lua, index, encoder->out);
-    check_buffer(encoder->lua, encoder->out);
+    gs_room_check(encoder->lua, encoder->out->failed);
     gs_reader_init(&reader, encoder->out->bytes + start, encoder->out->length - start);
     measure(encoder, &reader, encoder->depth);
 }
@@ -430,7 +424,7 @@ static struct gs_script_encoded encode_root(lua_State *lua, int index, struct en
     out->length = 0;
     out->failed = 0;
     encode(&encoder, lua_absindex(lua, index));
-    check_buffer(lua, out);
+    gs_room_check(lua, out->failed);
     encoder.result.value = gs_slice_make(out->bytes, out->length);
     return encoder.result;
 }

@@ -41,17 +41,8 @@ static bool is_same(struct gs_slice a, struct gs_slice b) {
     return gs_slice_compare(a, b) == 0;
 }
 
-void *gs_facts_need(const struct gs_facts *facts, void *allocated) {
-    if (allocated == NULL) {
-        gs_room_abort(facts->lua, GS_ENOMEM);
-    }
-    return allocated;
-}
-
 void gs_facts_grow(const struct gs_facts *facts, void *array, uint32_t count, uint32_t *capacity, size_t size) {
-    if (gs_arena_grow(facts->arena, array, count, capacity, 16, size) != 0) {
-        gs_room_abort(facts->lua, GS_ENOMEM);
-    }
+    gs_room_check(facts->lua, gs_arena_grow(facts->arena, array, count, capacity, 16, size));
 }
 
 void gs_facts_add_finding(struct gs_facts *facts, struct gs_lint_finding finding) {
@@ -69,7 +60,7 @@ uint32_t gs_facts_report(struct gs_facts *facts, int line, const char *format, .
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    const char *copy = gs_facts_need(facts, gs_arena_copy(facts->arena, text, strlen(text) + 1));
+    const char *copy = gs_room_need(facts->lua, gs_arena_copy(facts->arena, text, strlen(text) + 1));
     gs_facts_add_finding(facts, (struct gs_lint_finding){facts->library, line, copy});
     return facts->lint->finding_count;
 }
@@ -216,7 +207,7 @@ static bool reuse(struct gs_facts *facts, const struct gs_lint_pass *pass) {
 /* Copies `count` items, from the one at `first` on, to the cache. */
 static void *keep(const struct gs_facts *facts, const void *items, size_t first, size_t count, size_t size) {
     struct gs_arena *arena = &facts->lint->cache->arena;
-    return count > 0 ? gs_facts_need(facts, gs_arena_copy(arena, (const char *)items + first * size, count * size))
+    return count > 0 ? gs_room_need(facts->lua, gs_arena_copy(arena, (const char *)items + first * size, count * size))
                      : NULL;
 }
 

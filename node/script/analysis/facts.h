@@ -26,8 +26,7 @@ struct gs_facts {
     uint64_t outline_work;       /* for outline.h */
 };
 
-/* These return the result of an allocation unless it is NULL, and make room for one more item of an array. */
-void *gs_facts_need(const struct gs_facts *facts, void *allocated);
+/* Makes room for one more item of an array in the arena. */
 void gs_facts_grow(const struct gs_facts *facts, void *array, uint32_t count, uint32_t *capacity, size_t size);
 
 void gs_facts_add_finding(struct gs_facts *facts, struct gs_lint_finding finding);

@@ -261,14 +261,14 @@ struct gs_shape gs_shape_element(struct gs_facts *facts, struct gs_shape iterato
 }
 
 struct gs_shape gs_shape_new_literal(struct gs_facts *facts) {
-    struct gs_shape_literal *literal = gs_facts_need(facts, gs_arena_alloc(facts->arena, sizeof *literal));
+    struct gs_shape_literal *literal = gs_room_need(facts->lua, gs_arena_alloc(facts->arena, sizeof *literal));
     *literal = (struct gs_shape_literal){0};
     return (struct gs_shape){.kind = GS_SHAPE_LITERAL, .literal = literal};
 }
 
 void gs_shape_add(struct gs_facts *facts, struct gs_shape table, const struct gs_slice *key, struct gs_shape value,
                   int line) {
-    struct gs_shape_item *item = gs_facts_need(facts, gs_arena_alloc(facts->arena, sizeof *item));
+    struct gs_shape_item *item = gs_room_need(facts->lua, gs_arena_alloc(facts->arena, sizeof *item));
     *item = (struct gs_shape_item){
         .key = key != NULL ? *key : computed, .is_element = key == NULL, .line = line, .value = value};
     *(table.literal->last != NULL ? &table.literal->last->next : &table.literal->first) = item;

@@ -37,7 +37,8 @@ bool gs_outline_is_operator(const struct gs_outline *outline, uint32_t at) {
 void gs_outline_add(struct gs_outline *outline) {
     const struct gs_facts *facts = outline->facts;
     const struct gs_outline_source source = {facts->library, facts->source};
-    const struct gs_outline_source *kept = gs_facts_need(facts, gs_arena_copy(facts->arena, &source, sizeof source));
+    const struct gs_outline_source *kept =
+        gs_room_need(facts->lua, gs_arena_copy(facts->arena, &source, sizeof source));
     const uint32_t start = outline->count + MARGIN - 1;
     struct gs_token token = {0};
     for (uint32_t outer = 0, empty_count = 0; empty_count < 2 * MARGIN; outline->count++) {
@@ -277,7 +278,7 @@ void gs_outline_index(struct gs_outline *outline) {
         size *= 2;
     }
     outline->chains =
-        gs_facts_need(outline->facts, gs_arena_alloc(outline->facts->arena, size * sizeof *outline->chains));
+        gs_room_need(outline->facts->lua, gs_arena_alloc(outline->facts->arena, size * sizeof *outline->chains));
     memset(outline->chains, 0, size * sizeof *outline->chains);
     outline->chain_mask = (uint32_t)size - 1;
     for (uint32_t at = 0; at < outline->count; at++) {

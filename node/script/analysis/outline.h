@@ -1,7 +1,10 @@
 /* The tokens of several valid Lua sources with their nesting, for an analysis that follows a value backward.
  *
  * A position is the index of a token, and 0 means none. Empty tokens surround each source, so a caller may look up to
- * three tokens to either side. Private to node/script/. */
+ * three tokens to either side.
+ *
+ * Its scopes are coarser than Lua's: a local lasts until the `end` or `until` of its block, even across an `else`.
+ * Private to node/script/. */
 #ifndef GS_NODE_SCRIPT_ANALYSIS_OUTLINE_H
 #define GS_NODE_SCRIPT_ANALYSIS_OUTLINE_H
 
