@@ -80,7 +80,7 @@ static bool is_harmless_loop(struct gs_slice source, struct gs_token token) {
     for (int depth = 0, left = LOOP_TOKENS_MAX; left > 0; left--) {
         token = gs_token_next(source, token);
         depth += take_phrase(source, &token, key, "do|if|function|");
-        if (take_phrase(source, &token, key, "tonumber ( K )|tointeger ( K )|")) {
+        if (take_phrase(source, &token, key, "tonumber ( K )|tonumber ( K ,|tointeger ( K )|")) {
             return true;
         }
         if (gs_slice_is(token.text, "end") && --depth == 0) {
@@ -104,10 +104,9 @@ static uint8_t classify_use(struct gs_slice source, struct gs_token previous, st
     return !has_keys ? 0 : is_harmless_loop(source, token) ? GS_USE_KEYS : 2 * GS_USE_KEYS;
 }
 
-/* Fills `variables`. Returns the number of the last line, or 0 if no line needs flags. Sets `*converts` if the source
- * converts keys outside of their loop: in a page of entries, or to sort them. */
+/* Fills `variables`, and returns the number of the last line. Sets `*converts` if the source converts keys outside of
+ * their loop: in a page of entries, or to sort them. */
 static int survey(struct gs_slice source, uint8_t *variables, bool *converts) {
-    bool has_flags = false;
     struct gs_token previous = {0};
     for (struct gs_token token; (token = gs_token_next(source, previous)).kind != GS_TOKEN_END; previous = token) {
         if (token.kind == GS_TOKEN_WORD) {
@@ -115,9 +114,8 @@ static int survey(struct gs_slice source, uint8_t *variables, bool *converts) {
             *converts |= gs_slice_is(token.text, "tonumber") &&
                          take_phrase(source, &token, token.text, "! ( ? . key|! ( ? ) < !|! ( ? ) > !|");
         }
-        has_flags = has_flags || *converts || take_phrase(source, &token, token.text, "] =|for|#|");
     }
-    return has_flags ? previous.end_line : 0;
+    return previous.end_line;
 }
 
 static bool is_among(struct gs_token token, const char *signs) {
@@ -143,15 +141,22 @@ static bool completes_move(const struct bracket *first, const struct bracket *se
            gs_slice_compare(first->index, second->index) != 0;
 }
 
-void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source) {
+/* True if `token` begins `t[f(k)] = t[k]`, or `t[new] = v` inside the `loop` that continues with `v in pairs(t)`. */
+static bool copies_member(struct gs_slice source, struct gs_token token, struct gs_token loop) {
+    return take_phrase(source, &token, token.text, "! [ ? ( ? ) ] = ! [ ? ]|! [ ? .. ? ] = ! [ ? ]|") ||
+           (loop.line > 0 && take_phrase(source, (struct gs_token[]){loop}, token.text, "? in pairs ( K )|") &&
+            take_phrase(source, &token, loop.text, "! [ ? ] = K|! [ ? ( ? ) ] = K|! [ ? .. ? ] = K|"));
+}
+
+void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source, struct gs_arena *code) {
     uint8_t variables[NAME_SLOTS] = {0};
     bool converts = false;
-    const int last_line = survey(source, variables, &converts);
-    if (last_line == 0) {
-        return;
+    const size_t size = (size_t)survey(source, variables, &converts) + 1;
+    uint16_t *lines = gs_arena_alloc(code, size * sizeof *lines);
+    if (lines == NULL) {
+        gs_room_abort(lua, GS_ENOMEM);
     }
-    const size_t size = (size_t)last_line + 1;
-    uint16_t *lines = lua_newuserdatauv(lua, size * sizeof *lines, 0);
+    *(struct gs_slice *)lua_newuserdatauv(lua, sizeof(struct gs_slice), 0) = gs_slice_make(lines, size * sizeof *lines);
     for (size_t i = 0; i < size; i++) {
         lines[i] = converts ? GS_USE_KEYS : 0;
     }
@@ -159,17 +164,23 @@ void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source) {
     struct bracket open[NESTING_MAX] = {0};
     struct bracket assigned = {0}; /* the latest in this block */
     size_t depth = 0;
-    struct gs_token previous = {0};
+    struct gs_token previous = {0}, loop = {0};
     for (struct gs_token token;
          (token = gs_token_next(source, previous)).kind != GS_TOKEN_END && depth + 1 < NESTING_MAX; previous = token) {
         const uint8_t use = classify_use(source, previous, token);
         lines[token.line] |= converts && use == 2 * GS_USE_KEYS ? 0 : use;
+        loop = gs_slice_is(token.text, "in") ? previous : gs_slice_is(token.text, "end") ? (struct gs_token){0} : loop;
+        lines[token.line] |= is_among(token, "[") && copies_member(source, previous, loop) ? MOVES : 0;
         if (is_among(token, "([{")) {
             const bool is_index = is_among(token, "[") && !is_among(previous, "{,;");
             open[++depth] = (struct bracket){token.line, is_index, 0, previous.text, token.text};
         } else if (!is_among(token, ")]}")) {
             open[depth].flags |= classify_token(variables, previous, token);
-            assigned.line = gs_slice_is(token.text, "end") || gs_slice_is(token.text, "else") ? 0 : assigned.line;
+            /* A move stays in its block, and computes no value. */
+            const char *stops = token.line == assigned.line && !open[depth].is_index
+                                    ? "end|else|+|-|*|max|min|or 0|or {|"
+                                    : "end|else|";
+            assigned.line = take_phrase(source, (struct gs_token[]){token}, token.text, stops) ? 0 : assigned.line;
         } else if (depth > 0) {
             struct bracket closed = open[depth--];
             lines[token.line] |= lines[closed.line]; /* Lua assigns a long value in its last line. */
@@ -189,11 +200,11 @@ static unsigned read_calling_line(lua_State *lua) {
     if (lua_getstack(lua, 1, &caller) == 0 || lua_getinfo(lua, "Sl", &caller) == 0 || caller.currentline <= 0) {
         return BY_LENGTH; /* a function such as table.insert */
     }
-    const bool is_known = lua_getfield(lua, LUA_REGISTRYINDEX, caller.source) == LUA_TUSERDATA &&
-                          (lua_Unsigned)caller.currentline < lua_rawlen(lua, -1) / sizeof(uint16_t);
-    const unsigned flags = is_known ? ((const uint16_t *)lua_touserdata(lua, -1))[caller.currentline] : 0;
+    (void)lua_getfield(lua, LUA_REGISTRYINDEX, caller.source);
+    const struct gs_slice *lines = lua_touserdata(lua, -1);
     lua_pop(lua, 1);
-    return flags;
+    const bool is_known = lines != NULL && (size_t)caller.currentline < lines->length / sizeof(uint16_t);
+    return is_known ? ((const uint16_t *)lines->bytes)[caller.currentline] : 0;
 }
 
 bool gs_fills_is_move(lua_State *lua) {

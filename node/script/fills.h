@@ -8,8 +8,8 @@
 
 #include "node/script/diagnostics.h"
 
-/* Classifies the lines of a source that Lua has compiled under the name `chunk`. */
-void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source);
+/* Classifies the lines of a source that Lua has compiled under the name `chunk`. The result is in `code`. */
+void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source, struct gs_arena *code);
 
 enum gs_fill {
     GS_FILL_APPEND,   /* by a function such as table.insert, or with `#` in the index */
@@ -19,7 +19,7 @@ enum gs_fill {
 
 /* Classifies the assignment that has caused the running __newindex. If its line has several, the first kind wins. */
 enum gs_fill gs_fills_classify(lua_State *lua);
-/* True if that line has the first assignment of `t[new] = value; t[old] = nil`. */
+/* True if that line has the first assignment of `t[new] = value; t[old] = nil`, or `t[tostring(k)] = t[k]`. */
 bool gs_fills_is_move(lua_State *lua);
 
 enum gs_use {

@@ -31,6 +31,11 @@ enum { MARK_ELEMENT = 1, TRAITS_ELEMENT = 2 }; /* of a metatable */
 static const char marks[GS_MARKS];
 static const char own_marks[TRAITS];
 
+/* The registry has a map for each kind of note, from an own table and a key to a pointer. FOUND says that the key's
+ * latest lookup has found its other form. UPDATED is the gs_script_site that has then assigned to that member. */
+enum note { FOUND, UPDATED, NOTES };
+static const char notes[NOTES];
+
 void gs_keys_mark(lua_State *lua, int index, enum gs_mark mark) {
     const int table = lua_absindex(lua, index);
     (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &marks[mark]);
@@ -292,29 +297,36 @@ static bool accepts_other_key(lua_State *lua, unsigned traits) {
     return true;
 }
 
-enum note { NOTE_KEEP, NOTE_SET, NOTE_CLEAR };
-
-/* Returns the note that the latest lookup of the key has found its other form, and then changes it. The registry maps a
- * table to its notes. They count toward the script's memory, so one word holds those of 32 integers in both forms. */
-static bool exchange_note(lua_State *lua, enum note change) {
+/* Returns the note about the running metamethod's key, or NULL. */
+static void *read_note(lua_State *lua, enum note kind) {
     const int top = lua_gettop(lua);
-    int is_whole = 0;
-    const lua_Unsigned key = (lua_Unsigned)lua_tointegerx(lua, KEY, &is_whole);
-    const lua_Unsigned bit = (lua_Unsigned)is_whole << (key % 32 + (lua_type(lua, KEY) == LUA_TSTRING ? 32 : 0));
-    const char *address = (const char *)lua_topointer(lua, TABLE) + 1; /* fills.c uses the table's own address */
-    if (lua_rawgetp(lua, LUA_REGISTRYINDEX, address) == LUA_TNIL && change == NOTE_SET) {
-        lua_newtable(lua);
-        lua_copy(lua, -1, -2);
-        lua_rawsetp(lua, LUA_REGISTRYINDEX, address);
+    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes[kind]);
+    for (int level = TABLE; level <= KEY && lua_istable(lua, -1); level++) {
+        lua_pushvalue(lua, level);
+        (void)lua_rawget(lua, -2);
     }
-    const bool has_word = lua_istable(lua, -1) && lua_rawgeti(lua, -1, (lua_Integer)(key / 32)) != LUA_TNIL;
-    const lua_Unsigned word = has_word ? (lua_Unsigned)lua_tointeger(lua, -1) : 0;
-    if (change == ((word & bit) != 0 ? NOTE_CLEAR : NOTE_SET)) {
-        lua_pushinteger(lua, (lua_Integer)(word ^ bit));
-        lua_rawseti(lua, top + 1, (lua_Integer)(key / 32));
-    }
+    void *note = lua_touserdata(lua, -1);
     lua_settop(lua, top);
-    return (word & bit) != 0;
+    return note;
+}
+
+/* The members of the notes are in the call's arena, so that they do not count toward the script's memory. */
+static void write_note(lua_State *lua, enum note kind, const void *note) {
+    struct gs_scripts *room = gs_room_of(lua);
+    room->code = gs_script_may_warn(lua) ? room->context->call->arena : NULL;
+    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes[kind]);
+    lua_pushvalue(lua, TABLE);
+    if (lua_rawget(lua, -2) == LUA_TNIL) {
+        lua_pushvalue(lua, TABLE);
+        lua_newtable(lua);
+        lua_copy(lua, -1, -3);
+        lua_rawset(lua, -4);
+    }
+    lua_pushvalue(lua, KEY);
+    lua_pushlightuserdata(lua, (void *)note);
+    lua_rawset(lua, -3);
+    lua_pop(lua, 2);
+    room->code = NULL;
 }
 
 static int own_index(lua_State *lua) {
@@ -323,23 +335,48 @@ static int own_index(lua_State *lua) {
     if ((relevant & HAS_DIGITS) == 0 || is_position(lua)) {
         return 0;
     }
-    const bool is_found =
-        has_other_key(lua) && (exchange_note(lua, NOTE_KEEP) || accepts_other_key(lua, read_traits(lua)));
-    (void)exchange_note(lua, is_found ? NOTE_SET : NOTE_CLEAR);
+    const bool was_found = read_note(lua, FOUND) != NULL;
+    const bool is_found = has_other_key(lua) && (was_found || accepts_other_key(lua, read_traits(lua)));
+    if (is_found != was_found) {
+        write_note(lua, FOUND, is_found ? notes : NULL);
+    }
     return is_found;
 }
 
 /* True if the assignment goes to the member that has_other_key has pushed. */
 static bool assigns_other_key(lua_State *lua, unsigned traits) {
-    if (!exchange_note(lua, NOTE_KEEP)) {
+    if (read_note(lua, FOUND) == NULL) {
         return lua_isnil(lua, VALUE) && accepts_other_key(lua, traits);
     }
-    const bool is_move = !lua_isnil(lua, VALUE) && gs_fills_is_move(lua);
-    const bool converts = is_move && lua_rawequal(lua, -1, VALUE); /* An update would be removed with the old key. */
-    if (is_move && !converts) {
-        gs_script_warn(lua, "this updates the key's other form, which the next removal may delete: remove first");
+    if (lua_rawequal(lua, -1, VALUE) && gs_fills_is_move(lua)) {
+        return false; /* An update would be removed with the old key. */
     }
-    return !converts;
+    struct gs_script_site site;
+    if (lua_isnil(lua, VALUE)) {
+        write_note(lua, UPDATED, NULL);
+    } else if (gs_script_may_warn(lua) && read_note(lua, UPDATED) == NULL && gs_script_locate(lua, &site)) {
+        write_note(lua, UPDATED, gs_arena_copy(gs_room_of(lua)->context->call->arena, &site, sizeof site));
+    }
+    return true;
+}
+
+/* Lua calls no metamethod when it removes a member, so a loss can only be found afterward. */
+void gs_keys_check_updates(lua_State *lua) {
+    enum { ALL = 3, OWNER, KEYS, EACH, SITE };
+    lua_settop(lua, KEY);
+    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes[UPDATED]);
+    for (lua_pushnil(lua); lua_next(lua, ALL) != 0; lua_settop(lua, OWNER)) {
+        lua_copy(lua, OWNER, TABLE);
+        for (lua_pushnil(lua); lua_next(lua, KEYS) != 0; lua_settop(lua, EACH)) {
+            const struct gs_script_site *site = lua_touserdata(lua, SITE);
+            lua_copy(lua, EACH, KEY);
+            if (site != NULL && !has_other_key(lua)) {
+                gs_script_warn_at(lua, *site,
+                                  "this updates the key's other form, which is removed later: to convert "
+                                  "keys, remove first, or fill a new table");
+            }
+        }
+    }
 }
 
 static int own_insert(lua_State *lua) {
@@ -385,6 +422,10 @@ void gs_keys_open(lua_State *lua) {
         lua_pushinteger(lua, mark);
         lua_rawseti(lua, -2, MARK_ELEMENT);
         lua_rawsetp(lua, LUA_REGISTRYINDEX, &marks[mark]);
+    }
+    for (int kind = 0; kind < NOTES; kind++) {
+        lua_newtable(lua);
+        lua_rawsetp(lua, LUA_REGISTRYINDEX, &notes[kind]);
     }
     /* Most runs need these metatables, so they belong in the image. They also make the registry grow now, and not
      * at the first ctx.read of every run. */

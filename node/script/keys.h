@@ -43,6 +43,9 @@ bool gs_keys_may_be_list(lua_State *lua, int index, bool is_whole_value);
  * A table whose integer keys have all been replaced with their strings does not count. */
 bool gs_keys_are_confused(lua_State *lua, int index, bool has_integers);
 
+/* Warns of each member that the run has assigned under one form, and removed under the other. Overwrites the stack. */
+void gs_keys_check_updates(lua_State *lua);
+
 /* Returns the name for the key at `index`, and replaces a whole number there with that string. The bytes are NULL for a
  * key that no map can have. They stay valid until the run ends. */
 struct gs_slice gs_keys_name(lua_State *lua, int index);

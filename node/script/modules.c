@@ -108,7 +108,7 @@ static void run_chunk(lua_State *lua, struct gs_script_modules *modules, const c
         lua_error(lua);
     }
     if (text.length > 0) {
-        gs_fills_scan(lua, chunk, text);
+        gs_fills_scan(lua, chunk, text, modules->code);
     }
     const char *reason = NULL;
     const int line = text.length > 0 ? gs_syntax_find_forbidden(text, true, &reason) : 0;

@@ -44,6 +44,7 @@ void gs_room_restore(struct gs_scripts *scripts, const struct gs_room_image *ima
     scripts->chunk = NULL;
     scripts->is_action = image->is_action;
     scripts->context = NULL;
+    scripts->code = NULL;
     scripts->table_end = NULL;
     scripts->free_instructions = 0;
     scripts->host_steps = NULL;

@@ -12,8 +12,8 @@
 
 #include <lua.h>
 
-/* An action may use the whole block, so that the metatables of keys.h do not count toward its GS_SCRIPT_MEMORY. */
-enum { GS_ROOM_BLOCK_BYTES = GS_SCRIPT_MEMORY + 8192 };
+/* An action may use the whole block, so that the records of keys.h and fills.h do not reduce its GS_SCRIPT_MEMORY. */
+enum { GS_ROOM_BLOCK_BYTES = GS_SCRIPT_MEMORY + 160 * 1024 };
 
 /* A copy of the used part of a sandbox's memory. */
 struct gs_room_image {
@@ -54,7 +54,7 @@ struct gs_scripts {
     uint64_t action_count;             /* The actions that have ever been compiled. */
     struct gs_script_context *context; /* The state of `ctx` while an action's function runs. */
     /* While Lua parses an action, its arrays are allocated here, so that runs need not copy them. They are all either
-     * temporary or immutable: instructions, constants and debug information. */
+     * temporary or immutable: instructions, constants and debug information. keys.c also uses it for its notes. */
     struct gs_arena *code;
     uint64_t *host_steps; /* see gs_script_host; may be NULL */
     int64_t clock_due;    /* The clock is read when `steps_left` falls below this. */

@@ -356,6 +356,28 @@ static void an_assignment_updates_the_member_that_was_found(void **state) {
     expect_warning("local t = {[7] = 2} t['7'] = t['7'] or t[7]\nt[7] = nil assert(next(t) == '7')", "two keys");
     expect_warning("local t = {[7] = 2} t[7], t['7'] = nil, t['7'] assert(next(t) == '7')", "two keys");
     expect_warning("local t = {[7] = 2} t['7'] = t['7'] + 1 t[7] = nil", "remove first");
+    expect_warning("local t = {[7] = 2} local v = t['7'] do t['7'] = v end t[7] = nil v = t['7']", "remove first");
+    expect("local t = {['7'] = 2, ['8'] = 0} t[7] = t[7] + t[8] t[8] = nil return t", "{\"7\":2}");
+    expect_warning("local t = {[7] = 2} assert(t['7']) for k, v in pairs(t) do local s = k .. '' t[s] = v end\n"
+                   "t[7] = nil assert(next(t) == '7')",
+                   "two keys");
+    expect("local t = {[7] = 2, a = 1} t['7'] = t['7'] + 1 t['a'] = nil return t[7]", "3");
+    expect_warning("local t = {[7] = 2} assert(t['7']) for k, v in pairs(t) do t[tostring(k)] = v end\n"
+                   "t[7] = nil assert(next(t) == '7')",
+                   "two keys");
+    expect_warning("local t = {['7'] = 2} assert(t[7]) for _, k in ipairs{'7'} do t[tonumber(k)] = t[k] end\n"
+                   "t['7'] = nil assert(next(t) == 7)",
+                   "two keys");
+    expect("local t, u = {[7] = 2}, {[7] = 2} for k, v in pairs(u) do if t['7'] then t[tostring(k)] = v end end "
+           "return next(t, next(t)) == nil",
+           "true");
+}
+
+static void lookups_of_the_other_form_take_no_memory(void **state) {
+    (void)state;
+    expect("local t, s = {}, ('x'):rep(990) for i = 1, 3000 do t[i .. '000'] = 1 t[i * 1000] = t[i * 1000] end "
+           "for i = 1, 1500 do local u = s .. i end",
+           "null");
 }
 
 static void marking_a_table_costs_no_steps(void **state) {
@@ -761,6 +783,7 @@ int main(void) {
         cmocka_unit_test(a_key_finds_its_other_form_in_any_table),
         cmocka_unit_test(both_forms_of_a_key_get_a_warning),
         cmocka_unit_test(an_assignment_updates_the_member_that_was_found),
+        cmocka_unit_test(lookups_of_the_other_form_take_no_memory),
         cmocka_unit_test(marking_a_table_costs_no_steps),
         cmocka_unit_test(paths_that_can_lose_their_last_name_are_found),
         cmocka_unit_test(a_copy_of_an_empty_map_can_become_a_list),

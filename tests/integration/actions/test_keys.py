@@ -100,7 +100,8 @@ class Keys(Case):
                 self.assertEqual("warning" in answer, may_depend and not keys)
 
     def test_only_a_loop_that_may_depend_on_string_keys_gets_a_warning(self) -> None:
-        harmless = ("t[#t + 1] = tonumber(k)", "if v > 0 then n = n + v end", "local x = v\nt[k] = x",
+        harmless = ("t[#t + 1] = tonumber(k)", "n = tonumber(k, 10)",
+                    "if v > 0 then n = n + v end", "local x = v\nt[k] = x",
                     "t[#t + 1] = {op = 'unset', path = '/bag/' .. k}",
                     "table.insert(t, {op = 'increment', path = {'bag', k}, by = v})")
         doubtful = ("if k == 9 then n = n + 1 end", "if v > 0 then end n = v", "n = n + v break", "table.insert(t, v)",
