@@ -6,12 +6,14 @@
 #include <string.h>
 
 enum { SEARCHES_MAX = 1000 }; /* in one source, because each reads all of it */
+/* The signs of an unclear use: the code names the table, computes a table's name, or looks up ids in an unknown one. */
+enum { NAMES = 1, COMPUTES = 2, LOOKS_UP = 4 };
 
 struct code {
     const struct gs_token *tokens;
     size_t count;
     struct gs_slice context, arguments; /* the parameters of `run`, if the source defines it */
-    uint32_t searches;
+    uint32_t searches, signs;
     bool defines_data; /* one of the action's sources defines a function of that name */
 };
 
@@ -127,16 +129,36 @@ static enum gs_data_use classify_ids(struct code *code, size_t first, size_t las
     return use;
 }
 
+/* True if the token `i` begins a lookup by id in a function's parameter or result, which may be any table. */
+static bool is_indirect_lookup(struct code *code, size_t i) {
+    if (!is(code, i, "[") || is(code, i - 2, ".") || is_position(code, i + 1)) {
+        return false;
+    }
+    bool found = is(code, i - 1, ")") && !is(code, i - 2, "}") && !is(code, i - 4, "data") && !is(code, i - 6, "data");
+    bool is_parameter = false;
+    for (size_t k = 0; k < i && !found && code->searches <= SEARCHES_MAX; k++) {
+        is_parameter = is(code, k, "function") || (is_parameter && !is(code, k, ")"));
+        const size_t call = is(code, k + 3, ".") ? k + 5 : k + 3;
+        found = is_named(code, k, at(code, i - 1).text) &&
+                (is_parameter || (is(code, k + 1, "=") && is(code, call, "(") &&
+                                  (is_context(code, call + 1) || (call == k + 3 && !is(code, k + 2, "require")))));
+    }
+    return found;
+}
+
 /* Narrows the use of any table, at the token `i` after the context, to the search's question. */
 static enum gs_data_use narrow(struct code *code, size_t i, const struct gs_data_search *search) {
     const size_t name = is(code, i + 2, "(") ? i + 3 : i + 2;
     const size_t last = name == i + 2 ? name : is(code, name + 1, ".") ? name + 3 : name + 1;
     const struct gs_slice text = is(code, name + 1, "..") ? (struct gs_slice){0} : gs_token_plain_text(at(code, name));
     const bool is_list = search->question == GS_DATA_IDS && last > name && is(code, last, ",");
-    if (is_list || !gs_slice_is(text, search->table)) {
-        return is_list || text.length > 0 ? GS_DATA_UNUSED : GS_DATA_MAYBE_USED;
+    if (is_list || (text.length > 0 && !gs_slice_is(text, search->table))) {
+        return GS_DATA_UNUSED;
     }
-    return search->question == GS_DATA_IDS ? classify_ids(code, i - 1, last) : GS_DATA_USED;
+    const enum gs_data_use use = search->question == GS_DATA_IDS ? classify_ids(code, i - 1, last) : GS_DATA_USED;
+    const bool is_unclear = search->question == GS_DATA_IDS && use != GS_DATA_UNUSED && is(code, i + 2, "(");
+    code->signs |= !is_unclear ? 0 : text.length > 0 ? NAMES : use == GS_DATA_USED ? COMPUTES | LOOKS_UP : COMPUTES;
+    return text.length > 0 || use == GS_DATA_UNUSED ? use : GS_DATA_MAYBE_USED;
 }
 
 /* The first argument of `require`, or of another function of the context, is no table's name. */
@@ -159,9 +181,9 @@ static void find_parameters(struct code *code) {
     }
 }
 
-/* Raises `*use` to that of `source`, and sets `*is_mentioned` if the source names the table. */
-static void scan(struct gs_slice source, const struct gs_data_search *search, bool defines_data, enum gs_data_use *use,
-                 bool *is_mentioned) {
+/* Raises `*use` to that of `source`, and returns its signs. */
+static uint32_t scan(struct gs_slice source, const struct gs_data_search *search, bool defines_data,
+                     enum gs_data_use *use) {
     struct gs_buffer tokens = {0};
     for (struct gs_token token = {0}; (token = gs_token_next(source, token)).kind != GS_TOKEN_END;) {
         gs_buffer_append(&tokens, &token, sizeof token);
@@ -174,11 +196,12 @@ static void scan(struct gs_slice source, const struct gs_data_search *search, bo
     for (size_t i = 0; i < code.count && *use != GS_DATA_USED; i++) {
         enum gs_data_use found = classify_token(&code, i);
         found = found == GS_DATA_USED && search->question != GS_DATA_ANY_TABLE ? narrow(&code, i, search) : found;
-        *is_mentioned |= found != GS_DATA_UNUSED && search->question == GS_DATA_IDS && is(&code, i + 2, "(");
         *use = found > *use ? found : *use;
-        *is_mentioned = *is_mentioned || names_table(&code, i, search->table);
+        code.signs |= search->table == NULL || names_table(&code, i, search->table) ? NAMES : 0;
+        code.signs |= search->question == GS_DATA_IDS && is_indirect_lookup(&code, i) ? LOOKS_UP : 0;
     }
     gs_buffer_close(&tokens);
+    return code.signs;
 }
 
 /* Looks for `function M.data(` and `data = function`. */
@@ -200,7 +223,8 @@ struct gs_data_library {
     struct gs_slice source;
     bool defines_data;
     struct finding {
-        bool is_known, is_mentioned;
+        bool is_known;
+        uint32_t signs;
         enum gs_data_use use;
     } findings[2]; /* by whether any code of the action defines a function `data` */
 };
@@ -221,7 +245,6 @@ static struct gs_data_library *get_library(struct gs_data_search *search, struct
 
 enum gs_data_use gs_data_use_find(struct gs_data_search *search, struct gs_slice action) {
     enum gs_data_use use = GS_DATA_UNUSED;
-    bool is_mentioned = search->table == NULL;
     bool defines_data = has_data_function(gs_map_text(action, "source"));
     for (struct gs_items lib = gs_items_of(gs_map_get(action, "lib")); !defines_data && gs_items_next(&lib);) {
         const struct gs_data_library *library = get_library(search, gs_item_text(lib.value));
@@ -230,7 +253,7 @@ enum gs_data_use gs_data_use_find(struct gs_data_search *search, struct gs_slice
         }
         defines_data = library->defines_data;
     }
-    scan(gs_map_text(action, "source"), search, defines_data, &use, &is_mentioned);
+    uint32_t signs = scan(gs_map_text(action, "source"), search, defines_data, &use);
     for (struct gs_items lib = gs_items_of(gs_map_get(action, "lib")); use != GS_DATA_USED && gs_items_next(&lib);) {
         struct gs_data_library *library = get_library(search, gs_item_text(lib.value));
         if (library == NULL) {
@@ -239,11 +262,11 @@ enum gs_data_use gs_data_use_find(struct gs_data_search *search, struct gs_slice
         struct finding *finding = &library->findings[defines_data];
         if (!finding->is_known) {
             finding->is_known = true;
-            finding->is_mentioned = search->table == NULL;
-            scan(library->source, search, defines_data, &finding->use, &finding->is_mentioned);
+            finding->signs = scan(library->source, search, defines_data, &finding->use);
         }
         use = finding->use > use ? finding->use : use;
-        is_mentioned = is_mentioned || finding->is_mentioned;
+        signs |= finding->signs;
     }
-    return use == GS_DATA_MAYBE_USED && !is_mentioned ? GS_DATA_UNUSED : use;
+    use = use == GS_DATA_MAYBE_USED && (signs & NAMES) != 0 && (signs & LOOKS_UP) != 0 ? GS_DATA_USED : use;
+    return use == GS_DATA_MAYBE_USED && (signs & (NAMES | COMPUTES)) == 0 ? GS_DATA_UNUSED : use;
 }

@@ -119,22 +119,32 @@ class TableFiles(unittest.TestCase):
                  "country\nUS\nID\nJP\n", ",kind\naxe,sharp\n", "name\naxe\nTotal\n", "id,name,\n,axe,sharp\na,b,c\n",
                  "id,name:en\na,b\n", "level,1,2\n1,5,6\n", "a,b,c\n-,-,-\n", "Items,draft\nid,n\na,1\n",
                  "item,price\n1,5\n3,6\n5,7\n", "Items\nlevel,level\n1,2\n", "# By Ada,draft\nid,n,n\na,1,2\n",
-                 "1,ID\n2,JP\n"]
+                 "1,ID\n2,JP\n", "item,price\n10,5\n20,6\n30,7\n", "quest,xp\n900,5\n100,6\n"]
         right = ["level,xp,item_id\n1,0,2\n2,90,1\n", "xp,item_id\n0,axe\n100,bow\n300,cap\n", "name\nAda\nBob\n",
                  "zone,wave,n\n1,1,5\n1,2,6\n2,1,7\n", '[{"award": "a", "level": 1}, {"award": "b", "level": 2}]',
                  "name:text\naxe\nTotal\n", "id,name:en:text\na,b\n", "level,1:number\n1,5\n",
-                 "a,b,c\n'-,-,-\n'-,-,-\n", "ItemId,price\n",
+                 "a,b,c\n'-,-,-\n'-,-,-\n", "ItemId,price\n", "UpgradeCost\n2\n3\n5\n",
                  "# Items,draft\nid,n\na,1\n", "sep=;\nItems\nid;n\na;1\n", "id,a,,b,\n,min,max,min,max\nx,1,2,3,4\n"]
         self.check_warnings([(text, "return ctx.data(T)[args.id]", text in wrong) for text in wrong + right])
 
     def test_only_code_that_uses_the_ids_gets_a_warning(self) -> None:
         lookups = ["local t = ctx.data(T) return t[args.id]", "return ctx.data T [3]", "return ctx.data(T).axe"]
-        unclear = ["return ctx.data(T)", "local data = ctx.data return data(T)[3]", 'return ctx["data"](T)[3]']
+        lookups += ['return ctx["data"](T)[3]', "local function f(t, id) return t[id] end return f(ctx.data(T), 3)",
+                    "local function f() return ctx.data(T) end return f()[3]",
+                    "local function f() return ctx.data(T) end local t = f() return t[3]"]
+        unclear = ["return ctx.data(T)", "local data = ctx.data return data(T)[3]",
+                   "local function f(t) return t[ctx.random(#t)] end local u = args.u return u[f(ctx.data(T)).n]"]
         lists = ['return ctx.data(T, "*")[args.n]', 'return ctx.data(T, "n", 1)', "return #ctx.data(T)",
                  "for _, row in ipairs(ctx.data(T)) do end", "local t = ctx.data(T) return t[ctx.random(#t)]",
                  "local t = ctx.data(T) for i = 1, #t do assert(t[i]) end"]
         self.check_warnings([(f"{name},n\n2,1\n1,2\n", body, body in lookups or (body in unclear and name == "ItemId"))
                              for name in ("ItemId", "size") for body in lookups + unclear + lists])
+
+    def test_a_lookup_in_a_library_gets_a_warning(self) -> None:
+        said = self.objections({"data/t.csv": "item,n\n2,1\n1,2\n", "data/u.csv": "item,n\n2,1\n1,2\n",
+                                "lib/row.lua": "return function(ctx, name, id) return ctx.data(name)[id] end",
+                                "actions/a.lua": action('return row(ctx, "t", 2)', "row")})
+        self.assertEqual(re.findall(r"warning: .*data/(\w).csv:2: the ids", said), ["t"])
 
     def test_each_recommended_type_works(self) -> None:
         columns: dict[str, dict[str, Any]] = {
