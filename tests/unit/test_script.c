@@ -1,4 +1,5 @@
 #include "failing_memory.h"
+#include "node/script/room.h"
 #include "tests/support/script_state.h"
 
 #include <globalstate/json.h>
@@ -401,7 +402,7 @@ static void test_runs_out_of_memory(void **state) {
         error = gs_scripts_open(&memory, &scripts);
         if (error == 0) {
             error = gs_script_compile(scripts, text_of("function check() end"), &script, NULL);
-            assert_true(memory.used - GS_SCRIPT_MEMORY < (error == 0 ? 65536 : 32768)); /* an image is small */
+            assert_true(memory.used - GS_ROOM_BLOCK_BYTES < (error == 0 ? 57344 : 24576)); /* an image is small */
             gs_script_free(script);
             gs_scripts_close(scripts);
         }

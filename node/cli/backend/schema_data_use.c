@@ -96,15 +96,34 @@ static enum gs_data_use classify_token(struct code *code, size_t i) {
     return is(code, i, "[") && is_context(code, i - 1) ? GS_DATA_MAYBE_USED : GS_DATA_UNUSED;
 }
 
-/* True if the subscript that begins at `index` is a length, a random number or the variable of a numeric loop. */
+/* True if the subscript that begins at `index` has a length or a random number, or is a counter. */
 static bool is_position(struct code *code, size_t index) {
-    bool found = is(code, index, "#") || is(code, index + 2, "random");
+    bool found = false;
     code->searches++;
-    for (size_t i = 0; i < index && !found && code->searches <= SEARCHES_MAX; i++) {
+    for (size_t i = 0; i < code->count && !found && code->searches <= SEARCHES_MAX; i++) {
         found = is_named(code, i, at(code, index).text) && is(code, i + 1, "=") &&
-                (is(code, i - 1, "for") || is(code, i + 4, "random"));
+                (is(code, i - 1, "for") || is(code, i + 4, "random") ||
+                 (is_named(code, i + 2, at(code, i).text) && is(code, i + 3, "+")));
+    }
+    for (size_t i = index; i < code->count && !found && !is(code, i, "]") && !is(code, i, "["); i++) {
+        found = is(code, i, "#") || is(code, i, "random");
     }
     return found;
+}
+
+/* Returns the index of the name that an assignment on the same line gives to the value at `first`, or 0. */
+static size_t find_variable(const struct code *code, size_t first) {
+    size_t i = first - 1, commas = 0;
+    int depth = 0;
+    for (; depth >= 0 && at(code, i).line == at(code, first).line && !is(code, i, "="); i--) {
+        depth += is(code, i, ")") + is(code, i, "}") - is(code, i, "(") - is(code, i, "{");
+        commas += depth == 0 && is(code, i, ",");
+    }
+    const bool is_value = depth == 0 && is(code, i, "=") && (i + 1 == first || is(code, first - 1, ","));
+    while (is(code, i - 2, ",")) {
+        i -= 2;
+    }
+    return is_value ? i - 1 + (2 * commas) : 0;
 }
 
 /* Classifies the use of the ids of a table, which is the value of the tokens `first` to `last`. */
@@ -116,12 +135,13 @@ static enum gs_data_use classify_ids(struct code *code, size_t first, size_t las
         (is(code, first - 2, "pairs") && is(code, first - 6, "_"))) {
         return GS_DATA_UNUSED;
     }
-    if (first == last || !is(code, first - 1, "=") || ++code->searches > SEARCHES_MAX) {
+    const size_t name = first == last || ++code->searches > SEARCHES_MAX ? 0 : find_variable(code, first);
+    if (name == 0) {
         return GS_DATA_MAYBE_USED;
     }
-    enum gs_data_use use = is(code, first - 3, "local") ? GS_DATA_UNUSED : GS_DATA_MAYBE_USED;
+    enum gs_data_use use = is(code, name - 1, "local") ? GS_DATA_UNUSED : GS_DATA_MAYBE_USED;
     for (size_t i = last + 1; i < code->count; i++) {
-        if (is_named(code, i, at(code, first - 2).text) && !is(code, i - 1, ".")) {
+        if (is_named(code, i, at(code, name).text) && !is(code, i - 1, ".")) {
             const enum gs_data_use found = classify_ids(code, i, i);
             use = found > use ? found : use;
         }
@@ -131,7 +151,8 @@ static enum gs_data_use classify_ids(struct code *code, size_t first, size_t las
 
 /* True if the token `i` begins a lookup by id in a function's parameter or result, which may be any table. */
 static bool is_indirect_lookup(struct code *code, size_t i) {
-    if (!is(code, i, "[") || is(code, i - 2, ".") || is_position(code, i + 1)) {
+    if (!is(code, i, "[") || is(code, i - 2, ".") || is_named(code, i - 1, code->arguments) ||
+        is_position(code, i + 1)) {
         return false;
     }
     bool found = is(code, i - 1, ")") && !is(code, i - 2, "}") && !is(code, i - 4, "data") && !is(code, i - 6, "data");

@@ -129,13 +129,16 @@ class TableFiles(unittest.TestCase):
 
     def test_only_code_that_uses_the_ids_gets_a_warning(self) -> None:
         lookups = ["local t = ctx.data(T) return t[args.id]", "return ctx.data T [3]", "return ctx.data(T).axe"]
-        lookups += ['return ctx["data"](T)[3]', "local function f(t, id) return t[id] end return f(ctx.data(T), 3)",
+        lookups += ["local t, n = ctx.data(T), 1 return t[3]", "local n, t = math.max(1, 2), ctx.data(T) return t[3]",
+                    'return ctx["data"](T)[3]', "local function f(t, id) return t[id] end return f(ctx.data(T), 3)",
                     "local function f() return ctx.data(T) end return f()[3]",
                     "local function f() return ctx.data(T) end local t = f() return t[3]"]
         unclear = ["return ctx.data(T)", "local data = ctx.data return data(T)[3]",
                    "local function f(t) return t[ctx.random(#t)] end local u = args.u return u[f(ctx.data(T)).n]"]
         lists = ['return ctx.data(T, "*")[args.n]', 'return ctx.data(T, "n", 1)', "return #ctx.data(T)",
                  "for _, row in ipairs(ctx.data(T)) do end", "local t = ctx.data(T) return t[ctx.random(#t)]",
+                 "local t = ctx.data(T) return t[args.day % #t + 1]",
+                 "local t, i = ctx.data(T), 1 while t[i] do i = i + 1 end",
                  "local t = ctx.data(T) for i = 1, #t do assert(t[i]) end"]
         self.check_warnings([(f"{name},n\n2,1\n1,2\n", body, body in lookups or (body in unclear and name == "ItemId"))
                              for name in ("ItemId", "size") for body in lookups + unclear + lists])
