@@ -1,11 +1,12 @@
-"""docs/upgrading.md cannot excuse a break: each change since release 0.5 has one of the four kinds, except for the
-ten breaks that 0.6 was released with."""
+"""The upgrade pages cannot excuse a break: each change since release 0.5 has one of the four kinds, except for the
+ten breaks that 0.6 was released with. Changes that require nothing are in the changelog, which may list no break."""
 import re
 import unittest
 
 from support.releases import RELEASES, ROOT, VERSION
 
 PAGE = (ROOT / "docs/upgrading.md").read_text(encoding="utf-8")
+CHANGELOG = (ROOT / "CHANGELOG.md").read_text(encoding="utf-8")
 KINDS = ["Corrected result", "Addition", "Explicit choice", "Strict finding"]
 RELEASED_BREAKS = {"0.5": 10}
 COLUMNS = ["Was", "Is", "What to do"]
@@ -23,10 +24,10 @@ def rows(text):
             if line.startswith("|") and not line.startswith("|---")]
 
 
-def faults(section, number, needs_kinds, breaks=0):
+def faults(section, number, needs_kinds, breaks=0, columns=COLUMNS):
     if sum(row[0] == "Break" for row in rows(section)) != breaks:
         yield f"exactly {breaks} rows must be breaks"
-    columns = ["Kind", *COLUMNS] if needs_kinds else COLUMNS
+    columns = ["Kind", *columns] if needs_kinds else columns
     for heading, text in parts(section, "###").items():
         table = rows(text)
         if table and (heading not in (f"{reader} of {number}" for reader in READERS) or table[0] != columns):
@@ -36,6 +37,8 @@ def faults(section, number, needs_kinds, breaks=0):
         if needs_kinds and re.search(r"^(-|\d+\.) ", text, re.M):
             yield f"a list under '{heading}' has no kinds"
         for row in table[1:]:
+            if row[-1] == "Nothing":
+                yield f"{row} belongs in the changelog"
             if len(row) != len(columns) or not all(row) or (needs_kinds and row[0] not in [*KINDS, "Break"]):
                 yield f"{row} lacks a cell or one of the kinds {KINDS}"
 
@@ -49,14 +52,28 @@ class Upgrading(unittest.TestCase):
     def test_each_release_has_its_rows(self):
         for release in (each for each in RELEASES if each.version != VERSION):
             number = release.version.rsplit(".", 1)[0]
-            section = self.sections["Upgrading from " + number]
+            section = self.sections.get("Upgrading from " + number, "")
+            page = ROOT / f"docs/upgrading-from-{number}.md"
+            if page.exists():
+                self.assertIn(f"]({page.name})", PAGE)
+                section += page.read_text(encoding="utf-8").replace("\n## ", "\n### ")
+            self.assertTrue(section, number)
             breaks = RELEASED_BREAKS.get(number, 0)
             self.assertEqual(list(faults(section, number, release.is_at_least("0.5.0"), breaks)), [])
+
+    def test_the_changelog_has_kinds_and_no_breaks(self):
+        sections = list(parts(CHANGELOG, "##").items())[1:]
+        for (_, section), (previous, _) in zip(sections, sections[1:]):
+            release, = (each for each in RELEASES if each.version == previous)
+            tables = "".join(f"### {heading}\n{text}" for heading, text in parts(section, "###").items() if rows(text))
+            found = faults(tables, previous.rsplit(".", 1)[0], release.is_at_least("0.5.0"), columns=["Was", "Is"])
+            self.assertEqual(list(found), [])
 
     def test_faults_are_found(self):
         table = "### Clients of 0.5\n| Kind | Was | Is | What to do |\n|---|---|---|---|\n| Addition | a | b | c |\n"
         self.assertEqual(list(faults(table, "0.5", True)), [])
         self.assertTrue(list(faults(table.replace("Addition", "Change"), "0.5", True)))
+        self.assertTrue(list(faults(table.replace(" c ", " Nothing "), "0.5", True)))
         for text in (table.replace("Addition", "Break"), table.replace("Kind | ", ""), table.replace(" b ", ""),
                      table.replace("Clients", "Others"), table + "It fails now.\n", "- It fails now.\n" + table):
             self.assertTrue(list(faults(text, "0.5", True)), text)

@@ -1,4 +1,4 @@
-"""Checks that each promise of the threat model in docs/security.md links to tests that exist and that the suite runs.
+"""Checks that each promise of the threat model in tests/PROMISES.md links to tests that exist and that the suite runs.
 
 usage: threat_model.py
 """
@@ -26,10 +26,11 @@ def findings(page):
         yield "the table has no promises"
     for row in rows:
         _, promise, tests = (cell.strip() for cell in row.strip("|").split("|"))
-        links = re.findall(r"\[(.+?)\]\(\.\./(tests/.+?)\)", tests)
+        links = re.findall(r"\[(.+?)\]\((.+?)\)", tests)
         if not links:
             yield f"no test shows the promise: {promise}"
-        for name, file in links:
+        for name, target in links:
+            file = "tests/" + target
             if not (ROOT / file).is_file() or not defines(ROOT / file, name.replace(" ", "_")):
                 yield f"{file} has no test '{name}'"
             elif not is_registered(ROOT / file):
@@ -37,4 +38,4 @@ def findings(page):
 
 
 if __name__ == "__main__":
-    sys.exit("\n".join(findings((ROOT / "docs/security.md").read_text(encoding="utf-8"))) or 0)
+    sys.exit("\n".join(findings((ROOT / "tests/PROMISES.md").read_text(encoding="utf-8"))) or 0)

@@ -1,4 +1,4 @@
-"""The promises of the threat model in docs/security.md that belong to no single feature.
+"""The promises of the threat model in tests/PROMISES.md that belong to no single feature.
 
 usage: test_threat_model.py GLOBALSTATE
 """
