@@ -8,7 +8,8 @@ only looked at. A comment in the page says what runs when it begins: `<!-- playe
 deploy/one.sh leaves, `three regions` what deploy/up.sh leaves, `nothing` an empty folder with the program. Against
 `a node on PostgreSQL`, blocks of ```sql are asked there, in the schema global_state. `a PostgreSQL server` is like
 `nothing`, with a server that the variables of libpq name. `the package` is an empty folder, with the commands of
-the Debian package in PATH.
+the Debian package in PATH. A page with `<!-- played after: PAGE -->` continues in the shell of that page, which is
+played first.
 
 The page's own ports are used, in a network namespace: nothing outside is reached, whatever a page says. Where there is
 no such thing, the test is skipped (77). --show prints what each command answered, for whoever writes a page."""
@@ -174,10 +175,18 @@ def ask(server, text):
     return "\n".join("\t".join(row) for row in server.query("SET search_path = global_state;" + text))
 
 
-def play_page(program, page, show):
+def series(page: str) -> list[tuple[str, str]]:
+    """Returns the paths and texts of the pages that this one continues, in order, followed by its own."""
     with open(page, encoding="utf-8") as file:
         text = file.read()
-    against = re.search(r"<!-- played against: (.*?) -->", text)
+    after = re.search(r"<!-- played after: (.*?) -->", text)
+    earlier = series(os.path.join(os.path.dirname(page), after[1])) if after else []
+    return [*earlier, (page, text)]
+
+
+def play_page(program, page, show):
+    pages = series(page)
+    against = re.search(r"<!-- played against: (.*?) -->", pages[0][1])
     assert against, f"{page} does not say what it is played against"
     with contextlib.ExitStack() as stack:
         cluster, server = start(program, against[1], stack)
@@ -189,13 +198,13 @@ def play_page(program, page, show):
         else:
             furnish(home, program, cluster)
         runs = {"sh": shell.run, "sql": lambda text: (ask(server, text), 0)}
-        found = list(steps(text))
-        assert found, f"{page} has no commands"
-        for line, language, commands, promised in found:
+        found = [(path, *step) for path, text in pages for step in steps(text)]
+        assert found and found[-1][0] == page, f"{page} has no commands"
+        for path, line, language, commands, promised in found:
             if against[1] == "three regions":  # a reader takes longer than replication does
                 cluster.wait_linked()
                 cluster.wait_converged()
-            play(runs[language], f"{page}:{line}", commands, promised, show)
+            play(runs[language], f"{path}:{line}", commands, promised, show)
     print(f"{page}: {len(found)} steps, all as shown")
 
 

@@ -1,4 +1,4 @@
--- Runs random programs over a table in the sandbox, and in a model of the rule for keys (docs/rules.md). A program that
+-- Runs random programs over a table in the sandbox, and in a model of the rule for keys (docs/lua.md). A program that
 -- uses only one form of each key must also give the result of plain Lua. test_script_keys.c runs this file.
 local run_in_sandbox, seed = ...
 local PROGRAMS, STATEMENTS = 3000, 14
