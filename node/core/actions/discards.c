@@ -208,10 +208,12 @@ static int check_op(struct gs_action_run *run, const struct gs_action_target *ta
     const enum effect effect = error != 0 ? KEPT : compares ? judge(op, &field, bytes) : DOUBTFUL;
     if (effect != KEPT) {
         const bool fails = effect == LOST && saves_copy(run, op, &ops[later], &field);
-        error = report(run, target, op,
-                       fails ? "a later set would discard the change with \"once\" of"
-                             : "a later set, unset or deletion replaces the change with \"once\" of",
-                       "make that change last", fails ? problem : NULL);
+        error =
+            report(run, target, op,
+                   fails ? "a later set would discard the change with \"once\" of"
+                         : "a later set, unset or deletion replaces the change with \"once\" of",
+                   fails ? "make that change last" : "make that change last, or reduce its amount in place of a cap",
+                   fails ? problem : NULL);
     }
     gs_buffer_close(&stored);
     return error;
