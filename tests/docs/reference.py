@@ -16,12 +16,15 @@ PLACE = re.compile(r"(<!-- table: (\w+) -->\n).*?(<!-- end of table -->)", re.S)
 SETTING = re.compile(r"^  (\w+) +--([\w-]+) +(.*?)(?: \((?:(\d+) to (\d+))?(?:, )?(?:default ([^()]*))?\))?$")
 METHODS = ("get", "post", "put", "patch", "delete")
 SUBCOMMANDS = {"token": ("revoke",)}  # with options of their own
+DEFAULT_URL = " (default http://127.0.0.1:8087)"
 # Options that are printed once. A command whose help says anything else about one of them keeps its own line.
 SHARED = {
-    "--url URL": "node URL (default http://127.0.0.1:8087)",
+    "--url URL": "node URL" + DEFAULT_URL,
     "--token-file FILE": "file containing a JWT",
     "--shard I": "with shards: cover only this shard (default: all shards, through the router)",
     "--json": "print JSON",
+    "--data-dir DIR": "the node's data directory (default: GS_DATA_DIR, else ./data)",
+    "--move-homes": "move the homes of the written aggregates to the region, instead of borrowing them",
 }
 SCOPES = r"(?: with (scopes? .*))?"  # what may follow the meaning of --token-file
 MAKE_AGAIN = "ninja -C build reference"
@@ -72,12 +75,13 @@ def without_shared(text: str) -> str:
         if line := re.search(rf"^  {option} +{re.escape(meaning)}{SCOPES}\n", text, re.M):
             text = text.replace(line[0], "")
             taken.append(f"{option} ({line[1]})" if line[1] else option)
-    return text.rstrip() + (f"\n  shared: {', '.join(taken)}\n" if taken else "\n")
+    return text.replace(DEFAULT_URL, "").rstrip() + (f"\n  shared: {', '.join(taken)}\n" if taken else "\n")
 
 
 def commands(program: str, _: Any) -> str:
     shared = "".join(f"  {usage:<18} {meaning}\n" for usage, meaning in SHARED.items())
-    text = [f"## Shared options\nEach command names those that it takes after `shared:`.\n\n```\n{shared}```\n"]
+    text = ["## Shared options\nEach command names those that it takes after `shared:`. "
+            f"A command's own `--url` has the same default.\n\n```\n{shared}```\n"]
     for name, does in re.findall(r"^  ([\w-]+) +(.*)$", said(program), re.M):
         text.append(f"## {name}\n{does[0].upper()}{does[1:]}.\n".replace("<", "\\<"))
         if name != "serve":  # its settings have a page of their own
