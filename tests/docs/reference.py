@@ -81,7 +81,7 @@ def without_shared(text: str) -> str:
 def commands(program: str, _: Any) -> str:
     shared = "".join(f"  {usage:<18} {meaning}\n" for usage, meaning in SHARED.items())
     text = ["## Shared options\nEach command names those that it takes after `shared:`. "
-            f"A command's own `--url` has the same default.\n\n```\n{shared}```\n"]
+            f"Its own `--url` has the same default, unless it says otherwise.\n\n```\n{shared}```\n"]
     for name, does in re.findall(r"^  ([\w-]+) +(.*)$", said(program), re.M):
         text.append(f"## {name}\n{does[0].upper()}{does[1:]}.\n".replace("<", "\\<"))
         if name != "serve":  # its settings have a page of their own
