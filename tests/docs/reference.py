@@ -91,16 +91,9 @@ def commands(program: str, _: Any) -> str:
 
 
 def routes(_: str, document: Any) -> str:
-    """One line for each path, with its methods by scope. The document itself describes the operations."""
-    lines = []
-    for path, operations in document["paths"].items():
-        methods: dict[str, list[str]] = {}
-        for method, operation in operations.items():
-            if method in METHODS:
-                methods.setdefault(operation.get("x-scope", "none"), []).append(method.upper())
-        uses = "; ".join(f"{', '.join(names)} ({scope})" for scope, names in methods.items())
-        lines.append(f"- `{path}`: {uses}\n")
-    return "".join(lines)
+    return "".join(f"- `{method.upper()} {path}` ({operation.get('x-scope', 'none')}): {cell(operation['summary'])}.\n"
+                   for path, operations in document["paths"].items() for method, operation in operations.items()
+                   if method in METHODS)
 
 
 def codes(_: str, document: Any) -> str:
