@@ -1,4 +1,4 @@
-"""The steps `call`, `fire` and `timers` (docs/actions.md).
+"""The steps `call`, `fire` and `timers` (docs/actions.md, docs/timers.md).
 
 One action serves all scenarios. It returns the states that it read, and then applies the operations in its arguments,
 so the model predicts a call like an event. A call can also set or cancel a timer that is never due. In the step
@@ -229,11 +229,12 @@ def fire(session: Session, step: Step) -> None:
 
 
 def timers_after(session: Session, key: str, history: list[Event]) -> dict[str, int]:
-    """Calls and rollbacks change timers, and the end of the aggregate removes them."""
+    """Calls and rollbacks change timers, and the end of the aggregate removes them. A deletion does so even if
+    another region's rights remain."""
     found: dict[str, Optional[int]] = {}
     for index, event in enumerate(history):
         found.update({name: number for (owner, name), number in event.timers.items() if owner == key})
-        if found and not session.world.state_of(key, history[:index + 1]).exists:
+        if found and (event.kind == "delete" or not session.world.state_of(key, history[:index + 1]).exists):
             found = {}
     return {name: number for name, number in found.items() if number is not None}
 
