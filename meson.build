@@ -19,7 +19,10 @@ add_project_arguments(
 if get_option('b_sanitize') != 'none'
   add_project_arguments('-fno-sanitize-recover=all', language: 'c')
 endif
-sanitizer_sources = get_option('b_sanitize') == 'thread' ? files('tests/support/seen_close.c') : []
+sanitizer_sources = []
+if get_option('b_sanitize') == 'thread'
+  sanitizer_sources = files('tests/support/seen_close.c', 'tests/support/seen_longjmp.c')
+endif
 
 public_include = include_directories('include')
 root_include = include_directories('.')
