@@ -41,7 +41,7 @@ class DevelopmentNode(Node):
     def environment(self):
         return {**clean_environment(), "SERVER_ADDR": f"127.0.0.1:{self.http_port}", "STREAM_ADDR": "off",
                 "GS_DATA_DIR": self.directory + "/data", "GS_WITNESS_DIR": self.cluster.witness,
-                "GS_QUEUE_TARGET": "0"}
+                "GS_QUEUE_TARGET": "0", "GS_RATE_PLAYER": "0"}  # Under TSan, a player exceeds the CPU budget.
 
     def command(self):
         return [*super().command(), "--dev"]
