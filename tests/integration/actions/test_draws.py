@@ -135,6 +135,8 @@ class Regions(Case):
         self.node.call_linked("PUT", f"/state/hero/{hero}", {"gold": 10})
         self.cluster[US].call_linked("PATCH", f"/state/{kind}/{name}", {"ops": [increment("/gold", 10)]})
         self.cluster.wait_converged()
+        wait_for("no earlier write is counted as waiting",
+                 lambda: not self.node.metric(f'gs_commands_waiting{{reason="{reason}"}}'))
         network.delay_all(0.15)
         with ThreadPoolExecutor(1) as pool:
             duel = pool.submit(self.node.call, "POST", self.duel, {"type": kind, "id": name}, {"Wait": "5000"},
