@@ -13,7 +13,7 @@ enum {
     BY_KEY = 2, /* from `pairs`, which yields the integers of a map only if they are declared */
     BY_POSITION = 4,
     BY_LENGTH = 8,
-    MOVES = 256 /* The bits below it belong to enum gs_use. */
+    COPIES = 256 /* The bits below it belong to enum gs_use. */
 };
 enum { DOUBTS_MAX = 64 }; /* of a run, because each takes memory */
 enum { LOOP_TOKENS_MAX = 400, NAME_SLOTS = 4096, NESTING_MAX = 256 /* more than Lua accepts */ };
@@ -22,7 +22,6 @@ struct bracket {
     int line;
     bool is_index; /* a `[` after a table, and not in a constructor */
     uint8_t flags;
-    struct gs_slice table, index; /* the token before the bracket, and the text from the bracket to its partner */
 };
 
 /* A collision can make an id count as a position. The table then becomes a list, and may get no warning. */
@@ -136,11 +135,6 @@ static uint8_t classify_token(const uint8_t *variables, struct gs_token previous
     return known != 0 ? known : BY_ID;
 }
 
-static bool completes_move(const struct bracket *first, const struct bracket *second, struct gs_token value) {
-    return gs_slice_is(value.text, "nil") && gs_slice_compare(first->table, second->table) == 0 &&
-           gs_slice_compare(first->index, second->index) != 0;
-}
-
 /* True if `token` begins `t[f(k)] = t[k]`, or `t[new] = v` inside the `loop` that continues with `v in pairs(t)`. */
 static bool copies_member(struct gs_slice source, struct gs_token token, struct gs_token loop) {
     return take_phrase(source, &token, token.text, "! [ ? ( ? ) ] = ! [ ? ]|! [ ? .. ? ] = ! [ ? ]|") ||
@@ -162,7 +156,6 @@ void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source, st
     }
     lua_setfield(lua, LUA_REGISTRYINDEX, chunk);
     struct bracket open[NESTING_MAX] = {0};
-    struct bracket assigned = {0}; /* the latest in this block */
     size_t depth = 0;
     struct gs_token previous = {0}, loop = {0};
     for (struct gs_token token;
@@ -170,27 +163,18 @@ void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source, st
         const uint8_t use = classify_use(source, previous, token);
         lines[token.line] |= converts && use == 2 * GS_USE_KEYS ? 0 : use;
         loop = gs_slice_is(token.text, "in") ? previous : gs_slice_is(token.text, "end") ? (struct gs_token){0} : loop;
-        lines[token.line] |= is_among(token, "[") && copies_member(source, previous, loop) ? MOVES : 0;
+        lines[token.line] |= is_among(token, "[") && copies_member(source, previous, loop) ? COPIES : 0;
         if (is_among(token, "([{")) {
             const bool is_index = is_among(token, "[") && !is_among(previous, "{,;");
-            open[++depth] = (struct bracket){token.line, is_index, 0, previous.text, token.text};
+            open[++depth] = (struct bracket){token.line, is_index, 0};
         } else if (!is_among(token, ")]}")) {
             open[depth].flags |= classify_token(variables, previous, token);
-            /* A move stays in its block, and computes no value. */
-            const char *stops = token.line == assigned.line && !open[depth].is_index
-                                    ? "end|else|+|-|*|max|min|or 0|or {|"
-                                    : "end|else|";
-            assigned.line = take_phrase(source, (struct gs_token[]){token}, token.text, stops) ? 0 : assigned.line;
         } else if (depth > 0) {
-            struct bracket closed = open[depth--];
+            const struct bracket closed = open[depth--];
             lines[token.line] |= lines[closed.line]; /* Lua assigns a long value in its last line. */
-            const struct gs_token next = gs_token_next(source, token);
-            closed.index.length = (size_t)(token.text.bytes - closed.index.bytes);
-            if (closed.is_index && is_among(next, "=")) {
+            if (closed.is_index && is_among(gs_token_next(source, token), "=")) {
                 lines[token.line] |= closed.flags;
-                lines[assigned.line] |= completes_move(&assigned, &closed, gs_token_next(source, next)) ? MOVES : 0;
             }
-            assigned = closed.is_index && is_among(next, depth == 0 ? "=," : "=") ? closed : assigned;
         }
     }
 }
@@ -207,8 +191,8 @@ static unsigned read_calling_line(lua_State *lua) {
     return is_known ? ((const uint16_t *)lines->bytes)[caller.currentline] : 0;
 }
 
-bool gs_fills_is_move(lua_State *lua) {
-    return (read_calling_line(lua) & MOVES) != 0;
+bool gs_fills_is_copy(lua_State *lua) {
+    return (read_calling_line(lua) & COPIES) != 0;
 }
 
 bool gs_fills_is_harmless(lua_State *lua, enum gs_use use) {

@@ -19,8 +19,8 @@ enum gs_fill {
 
 /* Classifies the assignment that has caused the running __newindex. If its line has several, the first kind wins. */
 enum gs_fill gs_fills_classify(lua_State *lua);
-/* True if that line has the first assignment of `t[new] = value; t[old] = nil`, or `t[tostring(k)] = t[k]`. */
-bool gs_fills_is_move(lua_State *lua);
+/* True if that line copies a member to another key, as `t[tostring(k)] = t[k]` does. */
+bool gs_fills_is_copy(lua_State *lua);
 
 enum gs_use {
     GS_USE_KEYS = 16,  /* A loop converts its keys, or depends on neither their type nor their order. */

@@ -23,7 +23,8 @@ enum {
     IS_CONFUSED = 8,  /* It has kept the two forms of a key apart. */
     IS_OUTDATED = 16, /* One of these was an integer that was assigned beside its string. */
     IS_NOTHING = 32,  /* It is the table of `return {}`, or of `return {name = nil}`. */
-    TRAITS = 64
+    HAS_HELD = 64,    /* It has notes of the kind HELD. */
+    TRAITS = 128
 };
 enum { MARK_ELEMENT = 1, TRAITS_ELEMENT = 2 }; /* of a metatable */
 
@@ -31,9 +32,13 @@ enum { MARK_ELEMENT = 1, TRAITS_ELEMENT = 2 }; /* of a metatable */
 static const char marks[GS_MARKS];
 static const char own_marks[TRAITS];
 
-/* The registry has a map for each kind of note, from an own table and a key to a pointer. FOUND says that the key's
- * latest lookup has found its other form. UPDATED is the gs_script_site that has then assigned to that member. */
-enum note { FOUND, UPDATED, NOTES };
+/* The registry has a map for each kind of note, from an own table and a key to a value. */
+enum note {
+    FOUND,   /* the line of the key's latest lookup, if that has found its other form */
+    UPDATED, /* the gs_script_site that has then assigned to that member */
+    HELD,    /* The member's value, while it is outside the table. Lua would otherwise not report its removal. */
+    NOTES
+};
 static const char notes[NOTES];
 
 void gs_keys_mark(lua_State *lua, int index, enum gs_mark mark) {
@@ -150,11 +155,36 @@ static bool push_other_key(lua_State *lua) {
     return lua_type(lua, KEY) == LUA_TNUMBER && gs_keys_name(lua, lua_gettop(lua)).bytes != NULL;
 }
 
+/* Returns the traits of the own table whose metamethod is running, as they were when it was called, or else 0. */
+static unsigned read_traits(lua_State *lua) {
+    return (unsigned)lua_tointeger(lua, lua_upvalueindex(1));
+}
+
+/* Pushes the note about the key at the positive `index`, and returns its type. */
+static int push_note(lua_State *lua, enum note kind, int index) {
+    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes[kind]);
+    for (int level = 0; level < 2 && lua_istable(lua, -1); level++) {
+        lua_pushvalue(lua, level == 0 ? TABLE : index);
+        (void)lua_rawget(lua, -2);
+        lua_remove(lua, -2);
+    }
+    return lua_type(lua, -1);
+}
+
+/* Pushes the member whose key is on top of the stack, even if it is held, and returns its type. */
+static int push_member(lua_State *lua) {
+    lua_pushvalue(lua, -1);
+    const int type = lua_rawget(lua, TABLE);
+    if (type != LUA_TNIL || (read_traits(lua) & HAS_HELD) == 0) {
+        return type;
+    }
+    lua_pop(lua, 1);
+    return push_note(lua, HELD, lua_gettop(lua));
+}
+
 /* True if the table has the other form of the key. That form and its value are then on top of the stack. */
 static bool has_other_key(lua_State *lua) {
-    const bool has_form = push_other_key(lua);
-    lua_pushvalue(lua, -1);
-    return has_form && lua_rawget(lua, TABLE) != LUA_TNIL;
+    return push_other_key(lua) && push_member(lua) != LUA_TNIL;
 }
 
 /* Lua calls __index and __newindex only for a key that the table lacks. */
@@ -214,14 +244,21 @@ static int list_index(lua_State *lua) {
 static int own_index(lua_State *lua);
 static int own_insert(lua_State *lua);
 
-/* `index` is positive. */
+static int held_length(lua_State *lua) {
+    gs_keys_release(lua, TABLE);
+    lua_pushinteger(lua, (lua_Integer)lua_rawlen(lua, TABLE));
+    return 1;
+}
+
+/* `index` is absolute. */
 static void set_traits(lua_State *lua, int index, unsigned traits) {
-    static const luaL_Reg methods[] = {{"__index", own_index}, {"__newindex", own_insert}, {NULL, NULL}};
+    static const luaL_Reg methods[] = {
+        {"__len", held_length}, {"__index", own_index}, {"__newindex", own_insert}, {NULL, NULL}};
     if (lua_rawgetp(lua, LUA_REGISTRYINDEX, &own_marks[traits]) == LUA_TNIL) {
         lua_pop(lua, 1);
         lua_createtable(lua, TRAITS_ELEMENT, 2);
         lua_pushinteger(lua, traits);
-        luaL_setfuncs(lua, methods, 1);
+        luaL_setfuncs(lua, (traits & HAS_HELD) != 0 ? methods : methods + 1, 1);
         lua_pushinteger(lua, traits);
         lua_rawseti(lua, -2, TRAITS_ELEMENT);
         lua_pushvalue(lua, -1);
@@ -234,9 +271,24 @@ static bool is_top_level(lua_State *lua) {
     return gs_room_of(lua)->context == NULL;
 }
 
-/* Returns the traits of the own table whose metamethod is running, as they were when it was called. */
-static unsigned read_traits(lua_State *lua) {
-    return (unsigned)lua_tointeger(lua, lua_upvalueindex(1));
+void gs_keys_release(lua_State *lua, int index) {
+    const unsigned traits = read_metatable(lua, index, TRAITS_ELEMENT);
+    if ((traits & HAS_HELD) == 0) {
+        return;
+    }
+    luaL_checkstack(lua, LUA_MINSTACK, NULL);
+    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes[HELD]);
+    lua_pushvalue(lua, index);
+    (void)lua_rawget(lua, -2);
+    for (lua_pushnil(lua); lua_next(lua, -2) != 0; lua_rawset(lua, index)) {
+        lua_pushvalue(lua, -2);
+        lua_insert(lua, -2);
+    }
+    lua_copy(lua, index, -1);
+    lua_pushnil(lua);
+    lua_rawset(lua, -3);
+    lua_pop(lua, 1);
+    set_traits(lua, index, traits & ~(unsigned)HAS_HELD);
 }
 
 /* `type` is that of the key at `index`. */
@@ -246,6 +298,10 @@ static inline unsigned traits_of_key(lua_State *lua, int index, int type) {
         return is_top_level(lua) ? IS_CATALOG : 0;
     }
     return type == LUA_TSTRING && read_digits(lua, index, &integer) ? HAS_DIGITS : 0;
+}
+
+static inline unsigned traits_of_insertion(lua_State *lua, int type) {
+    return traits_of_key(lua, KEY, type) | (type == LUA_TSTRING && !is_top_level(lua) ? HAS_NAMES : 0U);
 }
 
 bool gs_keys_may_be_list(lua_State *lua, int index, bool is_whole_value) {
@@ -287,9 +343,11 @@ static bool is_position(lua_State *lua) {
 /* True if the other form, which the own table has, stands for the key. It does not in a list that also has names, such
  * as an ordered set. */
 static bool accepts_other_key(lua_State *lua, unsigned traits) {
-    const int first = lua_rawgeti(lua, TABLE, 1);
-    const bool is_ordered_set = first == LUA_TSTRING && lua_rawget(lua, TABLE) != LUA_TNIL;
-    lua_pop(lua, 1);
+    const int top = lua_gettop(lua);
+    lua_pushinteger(lua, 1);
+    const int first = push_member(lua);
+    const bool is_ordered_set = first == LUA_TSTRING && push_member(lua) != LUA_TNIL;
+    lua_settop(lua, top);
     if (first != LUA_TNIL && (traits & IS_CATALOG) == 0 && (is_ordered_set || (traits & HAS_NAMES) != 0)) {
         warn_of_confusion(lua, traits);
         return false;
@@ -297,21 +355,9 @@ static bool accepts_other_key(lua_State *lua, unsigned traits) {
     return true;
 }
 
-/* Returns the note about the running metamethod's key, or NULL. */
-static void *read_note(lua_State *lua, enum note kind) {
-    const int top = lua_gettop(lua);
-    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes[kind]);
-    for (int level = TABLE; level <= KEY && lua_istable(lua, -1); level++) {
-        lua_pushvalue(lua, level);
-        (void)lua_rawget(lua, -2);
-    }
-    void *note = lua_touserdata(lua, -1);
-    lua_settop(lua, top);
-    return note;
-}
-
-/* The members of the notes are in the call's arena, so that they do not count toward the script's memory. */
-static void write_note(lua_State *lua, enum note kind, const void *note) {
+/* Pops the new note about the running metamethod's key. The notes are in the call's arena, so that they do not count
+ * toward the script's memory. */
+static void write_note(lua_State *lua, enum note kind) {
     struct gs_scripts *room = gs_room_of(lua);
     room->code = gs_script_may_warn(lua) ? room->context->call->arena : NULL;
     (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes[kind]);
@@ -323,41 +369,90 @@ static void write_note(lua_State *lua, enum note kind, const void *note) {
         lua_rawset(lua, -4);
     }
     lua_pushvalue(lua, KEY);
-    lua_pushlightuserdata(lua, (void *)note);
+    lua_pushvalue(lua, -4);
     lua_rawset(lua, -3);
-    lua_pop(lua, 2);
+    lua_pop(lua, 3);
     room->code = NULL;
+}
+
+/* Pushes the note about the running metamethod's key, and deletes it. Returns false if there is none. */
+static bool take_note(lua_State *lua, enum note kind) {
+    if (push_note(lua, kind, KEY) == LUA_TNIL) {
+        return false;
+    }
+    lua_pushnil(lua);
+    write_note(lua, kind);
+    return true;
+}
+
+static int calling_line(lua_State *lua) {
+    lua_Debug caller;
+    return lua_getstack(lua, 1, &caller) != 0 && lua_getinfo(lua, "l", &caller) != 0 ? caller.currentline : 0;
 }
 
 static int own_index(lua_State *lua) {
     const int type = lua_type(lua, KEY);
-    const unsigned relevant = type == LUA_TSTRING ? traits_of_key(lua, KEY, type) : read_traits(lua);
-    if ((relevant & HAS_DIGITS) == 0 || is_position(lua)) {
+    const unsigned traits = read_traits(lua);
+    if ((traits & HAS_HELD) != 0 && take_note(lua, HELD)) {
+        lua_pushvalue(lua, KEY);
+        lua_pushvalue(lua, -2);
+        lua_rawset(lua, TABLE);
+        return 1;
+    }
+    if (((type == LUA_TSTRING ? traits_of_key(lua, KEY, type) : traits) & HAS_DIGITS) == 0 || is_position(lua)) {
         return 0;
     }
-    const bool was_found = read_note(lua, FOUND) != NULL;
-    const bool is_found = has_other_key(lua) && (was_found || accepts_other_key(lua, read_traits(lua)));
-    if (is_found != was_found) {
-        write_note(lua, FOUND, is_found ? notes : NULL);
+    if (!has_other_key(lua)) {
+        (void)take_note(lua, FOUND);
+        return 0;
     }
-    return is_found;
+    if (push_note(lua, FOUND, KEY) == LUA_TNIL && !accepts_other_key(lua, traits)) {
+        return 0;
+    }
+    lua_pop(lua, 1);
+    lua_pushinteger(lua, calling_line(lua));
+    write_note(lua, FOUND);
+    return 1;
 }
 
-/* True if the assignment goes to the member that has_other_key has pushed. */
-static bool assigns_other_key(lua_State *lua, unsigned traits) {
-    if (read_note(lua, FOUND) == NULL) {
-        return lua_isnil(lua, VALUE) && accepts_other_key(lua, traits);
+/* If the assignment goes to the member that has_other_key has pushed, replaces the arguments, and returns true. */
+static bool redirect(lua_State *lua, unsigned traits) {
+    const int other = lua_gettop(lua) - 1;
+    const bool removes = lua_isnil(lua, VALUE);
+    const bool is_same = lua_rawequal(lua, -1, VALUE);
+    if (push_note(lua, FOUND, KEY) == LUA_TNIL ? !removes || !accepts_other_key(lua, traits)
+                                               : is_same && gs_fills_is_copy(lua)) {
+        return false;
     }
-    if (lua_rawequal(lua, -1, VALUE) && gs_fills_is_move(lua)) {
-        return false; /* An update would be removed with the old key. */
-    }
+    const bool may_move = !removes && (is_same || lua_tointeger(lua, -1) != calling_line(lua));
     struct gs_script_site site;
-    if (lua_isnil(lua, VALUE)) {
-        write_note(lua, UPDATED, NULL);
-    } else if (gs_script_may_warn(lua) && read_note(lua, UPDATED) == NULL && gs_script_locate(lua, &site)) {
-        write_note(lua, UPDATED, gs_arena_copy(gs_room_of(lua)->context->call->arena, &site, sizeof site));
+    if (removes) {
+        (void)take_note(lua, UPDATED);
+    } else if (gs_script_may_warn(lua) && push_note(lua, UPDATED, KEY) == LUA_TNIL && gs_script_locate(lua, &site)) {
+        lua_pushlightuserdata(lua, gs_arena_copy(gs_room_of(lua)->context->call->arena, &site, sizeof site));
+        write_note(lua, UPDATED);
+    }
+    lua_copy(lua, other, KEY);
+    if (may_move) {
+        lua_settop(lua, VALUE);
+        write_note(lua, HELD);
+        lua_pushnil(lua);
+        set_traits(lua, TABLE, traits | HAS_HELD);
+    } else {
+        (void)take_note(lua, HELD);
     }
     return true;
+}
+
+/* Assigns to the held member whose value is on top of the stack. A removal moves it to its key's other form. */
+static void assign_held(lua_State *lua, unsigned traits) {
+    if (lua_isnil(lua, VALUE) && !has_other_key(lua)) {
+        lua_copy(lua, VALUE + 1, VALUE);
+        lua_copy(lua, -2, KEY);
+        (void)take_note(lua, UPDATED);
+        warn_of_confusion(lua, traits | traits_of_insertion(lua, lua_type(lua, KEY)) |
+                                   (lua_isinteger(lua, KEY) ? IS_OUTDATED : 0U));
+    }
 }
 
 /* Lua calls no metamethod when it removes a member, so a loss can only be found afterward. */
@@ -367,6 +462,7 @@ void gs_keys_check_updates(lua_State *lua) {
     (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes[UPDATED]);
     for (lua_pushnil(lua); lua_next(lua, ALL) != 0; lua_settop(lua, OWNER)) {
         lua_copy(lua, OWNER, TABLE);
+        gs_keys_release(lua, TABLE);
         for (lua_pushnil(lua); lua_next(lua, KEYS) != 0; lua_settop(lua, EACH)) {
             const struct gs_script_site *site = lua_touserdata(lua, SITE);
             lua_copy(lua, EACH, KEY);
@@ -382,12 +478,12 @@ void gs_keys_check_updates(lua_State *lua) {
 static int own_insert(lua_State *lua) {
     const int type = lua_type(lua, KEY);
     const unsigned old = read_traits(lua);
-    const bool is_name = type == LUA_TSTRING && !is_top_level(lua);
-    const unsigned traits = old | traits_of_key(lua, KEY, type) | (is_name ? HAS_NAMES : 0U);
-    const bool has_other = (traits & HAS_DIGITS) != 0 && has_other_key(lua);
-    if (has_other && !is_position(lua) && assigns_other_key(lua, old)) {
-        lua_copy(lua, -2, KEY);
-    } else if (!lua_isnil(lua, VALUE)) {
+    const unsigned traits = old | traits_of_insertion(lua, type);
+    const bool is_held = (old & HAS_HELD) != 0 && take_note(lua, HELD);
+    const bool has_other = !is_held && (traits & HAS_DIGITS) != 0 && has_other_key(lua);
+    if (is_held) {
+        assign_held(lua, old);
+    } else if (!(has_other && !is_position(lua) && redirect(lua, old)) && !lua_isnil(lua, VALUE)) {
         if (type == LUA_TNUMBER && lua_tointeger(lua, KEY) == 1 && lua_isinteger(lua, KEY) &&
             gs_fills_classify(lua) == GS_FILL_ID) {
             gs_fills_doubt(lua, TABLE);
@@ -398,7 +494,7 @@ static int own_insert(lua_State *lua) {
             set_traits(lua, TABLE, traits);
         }
     }
-    if ((traits & HAS_DIGITS) != 0) { /* Otherwise nothing was pushed. */
+    if ((traits & (HAS_DIGITS | HAS_HELD)) != 0) { /* Otherwise nothing was pushed. */
         lua_settop(lua, VALUE);
     }
     lua_rawset(lua, TABLE);

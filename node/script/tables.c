@@ -1,5 +1,7 @@
 #include "node/script/tables.h"
 
+#include "node/script/keys.h"
+
 #include <math.h>
 #include <stdlib.h>
 
@@ -96,6 +98,7 @@ static int compare_keys(const void *left, const void *right) {
 
 uint32_t gs_tables_count(lua_State *lua, int index) {
     uint32_t count = 0;
+    gs_keys_release(lua, index);
     for (lua_pushnil(lua); lua_next(lua, index) != 0; lua_pop(lua, 1)) {
         count++;
     }
@@ -107,6 +110,11 @@ static int step(lua_State *lua) {
     while (keys->next < keys->count) {
         push_key(lua, &keys->key[keys->next++]);
         lua_pushvalue(lua, -1);
+        if (lua_rawget(lua, lua_upvalueindex(1)) != LUA_TNIL) {
+            return 2;
+        }
+        gs_keys_release(lua, lua_upvalueindex(1));
+        lua_copy(lua, -2, -1);
         if (lua_rawget(lua, lua_upvalueindex(1)) != LUA_TNIL) {
             return 2;
         }
@@ -133,6 +141,7 @@ int gs_tables_pairs(lua_State *lua) {
 
 int gs_tables_next(lua_State *lua) {
     lua_settop(lua, 2);
+    gs_keys_release(lua, 1);
     bool from_start = lua_isnil(lua, 2);
     struct key from = from_start ? (struct key){0} : read_key(lua, 2);
     struct key best = {0};

@@ -336,6 +336,7 @@ static void encode_table(struct encoder *encoder, int index) {
     lua_State *lua = encoder->lua;
     enter_table(encoder, index);
     luaL_checkstack(lua, 2 * SMALL_MAP + STACK_SLOTS, NULL);
+    gs_keys_release(lua, index);
     const enum gs_mark mark = gs_keys_read_mark(lua, index);
     const bool may_be_map = mark != GS_MARK_NONE && mark != GS_MARK_LIST;
     const int base = lua_gettop(lua);
@@ -538,6 +539,7 @@ static int mark_table(lua_State *lua, const char *function, enum gs_mark mark) {
     } else if (!lua_istable(lua, 1)) {
         gs_room_fail(lua, "%s requires a table, not %s", function, gs_room_type(lua, 1));
     }
+    gs_keys_release(lua, lua_gettop(lua));
     if (mark != GS_MARK_MAP || gs_keys_read_mark(lua, -1) != GS_MARK_NUMBERED) {
         gs_keys_mark(lua, -1, mark);
     }

@@ -24,7 +24,12 @@ end
 
 local function put(model, key, value)
   model.has_names = model.has_names or type(key) == "string" and value ~= nil and model.members[key] == nil
-  model.members[key] = value
+  model.members[key], model.may_move[key] = value, nil
+end
+
+local function whole(t)
+  models[t].may_move = {}
+  return models[t].members
 end
 
 local rule = {}
@@ -32,7 +37,8 @@ local rule = {}
 function rule.__index(t, key)
   local model = models[t]
   local found = find(model, key)
-  if model.members[key] == nil then model.found[key] = found end
+  if model.members[key] == nil then model.found[key], model.line[key] = found, debug.getinfo(2, "l").currentline end
+  model.may_move[key] = nil
   return model.members[found]
 end
 
@@ -42,12 +48,28 @@ function rule.__newindex(t, key, value)
   if model.members[key] ~= nil or model.members[found] == nil then
     found = (value == nil or model.is_map) and find(model, key) or key
   end
+  local old, other = model.members[found], other_form(key)
+  if value == nil and model.may_move[key] and model.members[other] == nil then put(model, other, old) end
   put(model, found, value)
+  local is_update = value ~= old and model.line[key] == debug.getinfo(2, "l").currentline
+  model.may_move[found] = found ~= key and value ~= nil and not is_update and not model.is_map
+end
+
+-- The functions for lists use no other form of a key.
+local function positions(model)
+  return setmetatable({}, {
+    __index = function(_, key)
+      model.may_move[key] = nil
+      return model.members[key]
+    end,
+    __newindex = function(_, key, value) put(model, key, value) end,
+  })
 end
 
 local function new_model(members, kind)
   local t = setmetatable({}, rule)
-  models[t] = {members = {}, found = {}, is_map = kind.is_map, is_catalog = kind.is_catalog, has_names = kind.has_names}
+  models[t] = {members = {}, found = {}, line = {}, may_move = {},
+    is_map = kind.is_map, is_catalog = kind.is_catalog, has_names = kind.has_names}
   for key, value in pairs(members) do
     models[t].members[key] = value
     models[t].is_catalog = models[t].is_catalog or kind.is_constant and type(key) == "number"
@@ -57,26 +79,18 @@ end
 
 local MODEL = {
   new = new_model,
-  pairs = function(t) return pairs(models[t].members) end,
-  next = function(t, key) return next(models[t].members, key) end,
-  copy = function(t) return new_model(models[t].members, models[t]) end,
-  positions = function(t) return models[t].is_map and t or models[t].members end,
-  move = function(t, new, old)
-    local model, value = models[t], t[old]
-    if value ~= nil and not model.is_map and model.members[other_form(new)] == value then
-      put(model, new, value)
-    else
-      t[new] = value
-    end
-    t[old] = nil
-  end,
+  pairs = function(t) return pairs(whole(t)) end,
+  next = function(t, key) return next(whole(t), key) end,
+  copy = function(t) return new_model(whole(t), models[t]) end,
+  positions = function(t) return models[t].is_map and t or positions(models[t]) end,
 }
 
 -- The programs
 
-local PLAIN = "local function positions(t) return t end\nlocal function move(t, a, b) t[a] = t[b] t[b] = nil end\n"
+local PLAIN = "local function positions(t) return t end\n"
 local BODY = [[
 local log, held = {}, 0
+local function move(t, a, b) t[a] = t[b] t[b] = nil end
 local function say(value) log[#log + 1] = tostring(value) end
 local function list(step, t, first)
   local members = {}
@@ -91,7 +105,7 @@ local FORMS = {
   "t[A] = t[A] or V", "t[A] = t[B]", "t[A], t[B] = t[B], t[A]", "held = t[A] or 0", "t[A] = held + V", "move(t, A, B)",
   "t[A] = (t[A] or 0) - V if (t[A] or 0) <= 0 then t[A] = nil end", "list(pairs(t))", "list(next, t)",
   "list(ipairs(positions(t)))", "say(table.unpack(positions(t), I, I))", "table.move({V}, 1, 1, I, positions(t))",
-  "t[A] = V assert(t[A] == V)", "t.name = V t = copy(t)", "t, u = u, t",
+  "t[A] = V assert(t[A] == V)", "t.name = V t = copy(t)", "t, u = u, t", "held = t[A] or 0\nt[A] = held + V",
 }
 local KINDS = {
   {source = "MEMBERS"},
@@ -136,6 +150,30 @@ end
 
 local function run_here(source, globals, ...)
   return assert(load(source, "=program", "t", setmetatable(globals, {__index = _G})))(...)
+end
+
+-- A conversion of keys in place has the result of plain Lua, even if a lookup has found the members before.
+local CONVERSIONS = {
+  "for k, v in pairs(copy(t)) do set(t, convert(k), VALUE) set(t, k, nil) end",
+  "for _, k in ipairs(keys) do local v, new = t[k], convert(k) if v then t[new] = VALUE end t[k] = nil end",
+  "for _, k in ipairs(keys) do local v = t[k] set(t, convert(k), VALUE) end for i = 1, 3 do t[keys[i]] = nil end",
+  "for _, k in ipairs(keys) do local v = t[k] t[k], t[convert(k)] = nil, VALUE say(t[convert(k)]) end",
+  "for _, k in ipairs(keys) do local v = t[k] t[convert(k)] = VALUE say(t[convert(k)]) t[k] = nil end",
+}
+local SETUP = [[
+local function set(t, k, v) t[k] = v end
+local function copy(t) local u = {} for k, v in pairs(t) do u[k] = v end return u end
+local t = {}
+for i, k in ipairs(keys) do t[k] = i held = t[convert(k)] end
+]]
+for _, conversion in ipairs(CONVERSIONS) do
+  for _, keys in ipairs({"{1, 2, 3}, tostring", "{7, 9, -1}, tostring", "{'1', '2', '7'}, tonumber"}) do
+    for _, value in ipairs({"v", "10 * v"}) do
+      local body = ("local keys, convert = %s\n%s%s%s list(pairs(t)) return table.concat(log, ' ')"):format(
+        keys, BODY, SETUP, conversion:gsub("VALUE", value))
+      assert(run_in_sandbox("function run() " .. body .. " end", "{}", "{}") == run_here(body, {}), body)
+    end
+  end
 end
 
 math.randomseed(seed)

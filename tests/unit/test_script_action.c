@@ -356,7 +356,10 @@ static void an_assignment_updates_the_member_that_was_found(void **state) {
     expect_warning("local t = {[7] = 2} t['7'] = t['7'] or t[7]\nt[7] = nil assert(next(t) == '7')", "two keys");
     expect_warning("local t = {[7] = 2} t[7], t['7'] = nil, t['7'] assert(next(t) == '7')", "two keys");
     expect_warning("local t = {[7] = 2} t['7'] = t['7'] + 1 t[7] = nil", "remove first");
-    expect_warning("local t = {[7] = 2} local v = t['7'] do t['7'] = v end t[7] = nil v = t['7']", "remove first");
+    expect_warning("local t = {[7] = 2} local v = t['7'] do t['7'] = v end t[7] = nil assert(t['7'] == 2)", "two keys");
+    expect_warning(
+        "local t = {[7] = 2} local v = t['7']\nt['7'] = v - 2 if t[7] == 0 then t[7] = nil end assert(not t['7'])",
+        "remove first");
     expect("local t = {['7'] = 2, ['8'] = 0} t[7] = t[7] + t[8] t[8] = nil return t", "{\"7\":2}");
     expect_warning("local t = {[7] = 2} assert(t['7']) for k, v in pairs(t) do local s = k .. '' t[s] = v end\n"
                    "t[7] = nil assert(next(t) == '7')",
@@ -371,6 +374,20 @@ static void an_assignment_updates_the_member_that_was_found(void **state) {
     expect("local t, u = {[7] = 2}, {[7] = 2} for k, v in pairs(u) do if t['7'] then t[tostring(k)] = v end end "
            "return next(t, next(t)) == nil",
            "true");
+}
+
+#define WITH_BUMP "local t = {5, 6} local function bump() local v = t['2']\nt['2'] = v + 1 end "
+
+static void every_use_of_a_table_sees_a_held_member(void **state) {
+    (void)state;
+    expect(WITH_BUMP "bump() return {t}", "[[5,7]]");
+    expect(WITH_BUMP "bump() return #t", "2");
+    expect(WITH_BUMP "bump() return json.map(t)", "{\"1\":5,\"2\":7}");
+    expect(WITH_BUMP "bump() return table.concat(t, ',')", "\"5,7\"");
+    expect(WITH_BUMP "bump() table.remove(t, 1) table.insert(t, 1) table.sort(t) return t", "[1,7]");
+    expect(WITH_BUMP "local sum = 0 for _, v in pairs(t) do bump() sum = sum + v end return sum", "12");
+    expect(WITH_BUMP "for _ = 1, 3000 do bump() assert(#t == 2) end return t[2]", "3006");
+    assert_string_equal(run(WITH_BUMP "bump() function run() bump() return t end", "{}"), "[5,8]");
 }
 
 static void lookups_of_the_other_form_take_no_memory(void **state) {
@@ -783,6 +800,7 @@ int main(void) {
         cmocka_unit_test(a_key_finds_its_other_form_in_any_table),
         cmocka_unit_test(both_forms_of_a_key_get_a_warning),
         cmocka_unit_test(an_assignment_updates_the_member_that_was_found),
+        cmocka_unit_test(every_use_of_a_table_sees_a_held_member),
         cmocka_unit_test(lookups_of_the_other_form_take_no_memory),
         cmocka_unit_test(marking_a_table_costs_no_steps),
         cmocka_unit_test(paths_that_can_lose_their_last_name_are_found),
