@@ -139,7 +139,9 @@ static uint8_t classify_token(const uint8_t *variables, struct gs_token previous
 static bool copies_member(struct gs_slice source, struct gs_token token, struct gs_token loop) {
     return take_phrase(source, &token, token.text, "! [ ? ( ? ) ] = ! [ ? ]|! [ ? .. ? ] = ! [ ? ]|") ||
            (loop.line > 0 && take_phrase(source, (struct gs_token[]){loop}, token.text, "? in pairs ( K )|") &&
-            take_phrase(source, &token, loop.text, "! [ ? ] = K|! [ ? ( ? ) ] = K|! [ ? .. ? ] = K|"));
+            take_phrase(source, &token, loop.text,
+                        "! [ ? ] = K|! [ ? ( ? ) ] = K|! [ ? .. ? ] = K|"
+                        "! [ ? ] = ! [ ? ] or K|! [ ? ( ? ) ] = ! [ ? ( ? ) ] or K|"));
 }
 
 void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source, struct gs_arena *code) {

@@ -34,12 +34,12 @@ static const char own_marks[TRAITS];
 
 /* The registry has a map for each kind of note, from an own table and a key to a value. */
 enum note {
-    FOUND,   /* the line of the key's latest lookup, if that has found its other form */
+    FOUND,   /* true, if the key's latest lookup has found its other form */
     UPDATED, /* the gs_script_site that has then assigned to that member */
     HELD,    /* The member's value, while it is outside the table. Lua would otherwise not report its removal. */
     NOTES
 };
-static const char notes[NOTES];
+static const char notes[NOTES]; /* Its address also marks a deleted note, because nil could cause constant rehashing. */
 
 void gs_keys_mark(lua_State *lua, int index, enum gs_mark mark) {
     const int table = lua_absindex(lua, index);
@@ -168,6 +168,10 @@ static int push_note(lua_State *lua, enum note kind, int index) {
         (void)lua_rawget(lua, -2);
         lua_remove(lua, -2);
     }
+    if (lua_touserdata(lua, -1) == notes) {
+        lua_pop(lua, 1);
+        lua_pushnil(lua);
+    }
     return lua_type(lua, -1);
 }
 
@@ -271,6 +275,32 @@ static bool is_top_level(lua_State *lua) {
     return gs_room_of(lua)->context == NULL;
 }
 
+/* Copies the members of the table on top of the stack, without deleted notes. */
+static void copy_members(lua_State *lua, int target) {
+    for (lua_pushnil(lua); lua_next(lua, -2) != 0; lua_pop(lua, 1)) {
+        if (lua_touserdata(lua, -1) != notes) {
+            lua_pushvalue(lua, -2);
+            lua_pushvalue(lua, -2);
+            lua_rawset(lua, target);
+        }
+    }
+}
+
+int gs_keys_peek(lua_State *lua, int index) {
+    if ((read_metatable(lua, index, TRAITS_ELEMENT) & HAS_HELD) == 0) {
+        return index;
+    }
+    lua_newtable(lua);
+    const int whole = lua_gettop(lua);
+    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes[HELD]);
+    lua_pushvalue(lua, index);
+    copy_members(lua, whole);
+    (void)lua_rawget(lua, -2);
+    copy_members(lua, whole);
+    lua_settop(lua, whole);
+    return whole;
+}
+
 void gs_keys_release(lua_State *lua, int index) {
     const unsigned traits = read_metatable(lua, index, TRAITS_ELEMENT);
     if ((traits & HAS_HELD) == 0) {
@@ -280,10 +310,7 @@ void gs_keys_release(lua_State *lua, int index) {
     (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes[HELD]);
     lua_pushvalue(lua, index);
     (void)lua_rawget(lua, -2);
-    for (lua_pushnil(lua); lua_next(lua, -2) != 0; lua_rawset(lua, index)) {
-        lua_pushvalue(lua, -2);
-        lua_insert(lua, -2);
-    }
+    copy_members(lua, index);
     lua_copy(lua, index, -1);
     lua_pushnil(lua);
     lua_rawset(lua, -3);
@@ -380,14 +407,18 @@ static bool take_note(lua_State *lua, enum note kind) {
     if (push_note(lua, kind, KEY) == LUA_TNIL) {
         return false;
     }
-    lua_pushnil(lua);
+    lua_pushlightuserdata(lua, (void *)notes);
     write_note(lua, kind);
     return true;
 }
 
-static int calling_line(lua_State *lua) {
-    lua_Debug caller;
-    return lua_getstack(lua, 1, &caller) != 0 && lua_getinfo(lua, "l", &caller) != 0 ? caller.currentline : 0;
+/* The member of the running metamethod's key is missing. Warns if that key has updated it. */
+static void check_update(lua_State *lua) {
+    if (gs_script_may_warn(lua) && take_note(lua, UPDATED) && lua_touserdata(lua, -1) != NULL) {
+        gs_script_warn_at(lua, *(const struct gs_script_site *)lua_touserdata(lua, -1),
+                          "this updates the key's other form, which is removed later: to convert "
+                          "keys, remove first, or fill a new table");
+    }
 }
 
 static int own_index(lua_State *lua) {
@@ -403,15 +434,19 @@ static int own_index(lua_State *lua) {
         return 0;
     }
     if (!has_other_key(lua)) {
-        (void)take_note(lua, FOUND);
+        if (take_note(lua, FOUND)) {
+            check_update(lua);
+        }
         return 0;
     }
-    if (push_note(lua, FOUND, KEY) == LUA_TNIL && !accepts_other_key(lua, traits)) {
-        return 0;
+    if (push_note(lua, FOUND, KEY) == LUA_TNIL) {
+        if (!accepts_other_key(lua, traits)) {
+            return 0;
+        }
+        lua_pushboolean(lua, true);
+        write_note(lua, FOUND);
     }
     lua_pop(lua, 1);
-    lua_pushinteger(lua, calling_line(lua));
-    write_note(lua, FOUND);
     return 1;
 }
 
@@ -424,16 +459,19 @@ static bool redirect(lua_State *lua, unsigned traits) {
                                                : is_same && gs_fills_is_copy(lua)) {
         return false;
     }
-    const bool may_move = !removes && (is_same || lua_tointeger(lua, -1) != calling_line(lua));
     struct gs_script_site site;
     if (removes) {
         (void)take_note(lua, UPDATED);
-    } else if (gs_script_may_warn(lua) && push_note(lua, UPDATED, KEY) == LUA_TNIL && gs_script_locate(lua, &site)) {
-        lua_pushlightuserdata(lua, gs_arena_copy(gs_room_of(lua)->context->call->arena, &site, sizeof site));
+    } else if (push_note(lua, UPDATED, KEY) == LUA_TNIL && gs_script_locate(lua, &site)) {
+        if (gs_script_may_warn(lua)) {
+            lua_pushlightuserdata(lua, gs_arena_copy(gs_room_of(lua)->context->call->arena, &site, sizeof site));
+        } else { /* Every call reports a loss in top-level code. */
+            *(struct gs_script_site *)lua_newuserdatauv(lua, sizeof site, 0) = site;
+        }
         write_note(lua, UPDATED);
     }
     lua_copy(lua, other, KEY);
-    if (may_move) {
+    if (!removes) {
         lua_settop(lua, VALUE);
         write_note(lua, HELD);
         lua_pushnil(lua);
@@ -457,19 +495,16 @@ static void assign_held(lua_State *lua, unsigned traits) {
 
 /* Lua calls no metamethod when it removes a member, so a loss can only be found afterward. */
 void gs_keys_check_updates(lua_State *lua) {
-    enum { ALL = 3, OWNER, KEYS, EACH, SITE };
+    enum { ALL = 3, OWNER, KEYS, EACH };
     lua_settop(lua, KEY);
     (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes[UPDATED]);
     for (lua_pushnil(lua); lua_next(lua, ALL) != 0; lua_settop(lua, OWNER)) {
         lua_copy(lua, OWNER, TABLE);
         gs_keys_release(lua, TABLE);
         for (lua_pushnil(lua); lua_next(lua, KEYS) != 0; lua_settop(lua, EACH)) {
-            const struct gs_script_site *site = lua_touserdata(lua, SITE);
             lua_copy(lua, EACH, KEY);
-            if (site != NULL && !has_other_key(lua)) {
-                gs_script_warn_at(lua, *site,
-                                  "this updates the key's other form, which is removed later: to convert "
-                                  "keys, remove first, or fill a new table");
+            if (!has_other_key(lua)) {
+                check_update(lua);
             }
         }
     }

@@ -5,9 +5,9 @@
  * tables. An assignment updates the member that the latest lookup of its key has found. Without such a lookup, an own
  * table gets both forms, as in plain Lua, with a warning. A list of JSON has only integer keys.
  *
- * Such an assignment may also be the first half of `t[new] = value; t[old] = nil`, unless its own line has made the
- * lookup, and the value changes. The member is then held outside the table, until the script uses its old key or the
- * whole table. If that use is a removal, the member gets the new key, as in plain Lua.
+ * Such an assignment may also be the first half of `t[new] = value; t[old] = nil`. The member is therefore held
+ * outside the table, until the script uses its old key or the whole table. If that use is a removal, the member gets
+ * the new key, as in plain Lua.
  *
  * A table's mark is a metatable, which a script cannot access. Private to node/script/. */
 #ifndef GS_NODE_SCRIPT_KEYS_H
@@ -49,6 +49,8 @@ bool gs_keys_are_confused(lua_State *lua, int index, bool has_integers);
 
 /* Returns the held members to the table at the absolute `index`. Call it before raw access to a script's table. */
 void gs_keys_release(lua_State *lua, int index);
+/* Returns the index of a table with all of its members, but releases none. It may push a copy. */
+int gs_keys_peek(lua_State *lua, int index);
 
 /* Warns of each member that the run has assigned under one form, and removed under the other. Overwrites the stack. */
 void gs_keys_check_updates(lua_State *lua);

@@ -37,7 +37,7 @@ local rule = {}
 function rule.__index(t, key)
   local model = models[t]
   local found = find(model, key)
-  if model.members[key] == nil then model.found[key], model.line[key] = found, debug.getinfo(2, "l").currentline end
+  if model.members[key] == nil then model.found[key] = found end
   model.may_move[key] = nil
   return model.members[found]
 end
@@ -51,8 +51,7 @@ function rule.__newindex(t, key, value)
   local old, other = model.members[found], other_form(key)
   if value == nil and model.may_move[key] and model.members[other] == nil then put(model, other, old) end
   put(model, found, value)
-  local is_update = value ~= old and model.line[key] == debug.getinfo(2, "l").currentline
-  model.may_move[found] = found ~= key and value ~= nil and not is_update and not model.is_map
+  model.may_move[found] = found ~= key and value ~= nil and not model.is_map
 end
 
 -- The functions for lists use no other form of a key.
@@ -68,7 +67,7 @@ end
 
 local function new_model(members, kind)
   local t = setmetatable({}, rule)
-  models[t] = {members = {}, found = {}, line = {}, may_move = {},
+  models[t] = {members = {}, found = {}, may_move = {},
     is_map = kind.is_map, is_catalog = kind.is_catalog, has_names = kind.has_names}
   for key, value in pairs(members) do
     models[t].members[key] = value
@@ -105,7 +104,7 @@ local FORMS = {
   "t[A] = t[A] or V", "t[A] = t[B]", "t[A], t[B] = t[B], t[A]", "held = t[A] or 0", "t[A] = held + V", "move(t, A, B)",
   "t[A] = (t[A] or 0) - V if (t[A] or 0) <= 0 then t[A] = nil end", "list(pairs(t))", "list(next, t)",
   "list(ipairs(positions(t)))", "say(table.unpack(positions(t), I, I))", "table.move({V}, 1, 1, I, positions(t))",
-  "t[A] = V assert(t[A] == V)", "t.name = V t = copy(t)", "t, u = u, t", "held = t[A] or 0\nt[A] = held + V",
+  "t[A] = V assert(t[A] == V)", "t.name = V t = copy(t)", "t, u = u, t",
 }
 local KINDS = {
   {source = "MEMBERS"},
@@ -154,6 +153,7 @@ end
 
 -- A conversion of keys in place has the result of plain Lua, even if a lookup has found the members before.
 local CONVERSIONS = {
+  "for _, k in ipairs(keys) do local v = t[convert(k)] or t[k] t[convert(k)] = VALUE print(t) t[k] = nil end",
   "for k, v in pairs(copy(t)) do set(t, convert(k), VALUE) set(t, k, nil) end",
   "for _, k in ipairs(keys) do local v, new = t[k], convert(k) if v then t[new] = VALUE end t[k] = nil end",
   "for _, k in ipairs(keys) do local v = t[k] set(t, convert(k), VALUE) end for i = 1, 3 do t[keys[i]] = nil end",
@@ -171,7 +171,7 @@ for _, conversion in ipairs(CONVERSIONS) do
     for _, value in ipairs({"v", "10 * v"}) do
       local body = ("local keys, convert = %s\n%s%s%s list(pairs(t)) return table.concat(log, ' ')"):format(
         keys, BODY, SETUP, conversion:gsub("VALUE", value))
-      assert(run_in_sandbox("function run() " .. body .. " end", "{}", "{}") == run_here(body, {}), body)
+      assert(run_in_sandbox("function run() " .. body .. " end", "{}", "{}") == run_here(body, {print = type}), body)
     end
   end
 end

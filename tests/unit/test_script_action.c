@@ -355,7 +355,11 @@ static void an_assignment_updates_the_member_that_was_found(void **state) {
     expect_warning("local t = {['1'] = 2} table.insert(t, t[1] + 1) assert(t['1'] == 2)", "two keys");
     expect_warning("local t = {[7] = 2} t['7'] = t['7'] or t[7]\nt[7] = nil assert(next(t) == '7')", "two keys");
     expect_warning("local t = {[7] = 2} t[7], t['7'] = nil, t['7'] assert(next(t) == '7')", "two keys");
-    expect_warning("local t = {[7] = 2} t['7'] = t['7'] + 1 t[7] = nil", "remove first");
+    expect_warning("local t = {[7] = 2} t['7'] = t['7'] + 1 t[7] = nil assert(t['7'] == 3)", "two keys");
+    expect_warning("local t = {[7] = 2} t['7'] = t['7'] + 1 for k in pairs(t) do t[k] = nil end", "remove first");
+    expect_warning("local t = {[7] = 2} for k, v in pairs(t) do local s = k .. '' t[s] = t[s] or v end\n"
+                   "for k in pairs(t) do t[k] = k ~= 7 or nil end assert(t['7'])",
+                   "two keys");
     expect_warning("local t = {[7] = 2} local v = t['7'] do t['7'] = v end t[7] = nil assert(t['7'] == 2)", "two keys");
     expect_warning(
         "local t = {[7] = 2} local v = t['7']\nt['7'] = v - 2 if t[7] == 0 then t[7] = nil end assert(not t['7'])",
@@ -388,6 +392,7 @@ static void every_use_of_a_table_sees_a_held_member(void **state) {
     expect(WITH_BUMP "local sum = 0 for _, v in pairs(t) do bump() sum = sum + v end return sum", "12");
     expect(WITH_BUMP "for _ = 1, 3000 do bump() assert(#t == 2) end return t[2]", "3006");
     assert_string_equal(run(WITH_BUMP "bump() function run() bump() return t end", "{}"), "[5,8]");
+    assert_non_null(strstr(run(WITH_BUMP "bump() table.remove(t) function run() end", "{}"), "remove first"));
 }
 
 static void lookups_of_the_other_form_take_no_memory(void **state) {
