@@ -556,10 +556,16 @@ void sim_suspensions_finish(struct sim_world *world) {
     }
     sim_suspensions_pass(world, RUSH_MS);
     world->suspensions->is_random = false;
-    const uint64_t due_ms = world->now_ms + ALARM_MS;
+    uint64_t due_ms = world->now_ms + ALARM_MS;
     sim_heal(world);
     sim_forms_heal(world);
     settle(world);
+    for (uint32_t i = 1; i < world->play->count; i++) { /* A request that has waited for a home sets its timer late. */
+        const struct sim_play_request *request = &world->play->requests[i];
+        if (request->kind == SIM_PLAY_ALARM && request->ended_ms + ALARM_MS > due_ms) {
+            due_ms = request->ended_ms + ALARM_MS;
+        }
+    }
     sim_suspensions_pass(world, due_ms > world->now_ms + POLL_MS * UINT64_C(20) ? due_ms - world->now_ms : 1000);
     const uint64_t end_ms = world->now_ms + SETTLE_MS;
     while (!world->failed && !sim_all_agree(world)) {
