@@ -189,15 +189,22 @@ static bool has_concurrent_deletion(const struct gs_core *core, const struct gs_
     return tombstone != NULL && !had_applied(core, head, &tombstone->ends[0].origin, tombstone->ends[0].seq);
 }
 
+static bool is_merged_copy(const struct gs_core *core, const gs_origin *origin, uint64_t seq) {
+    gs_origin original = *origin;
+    return gs_merged_find_original(core, &original, &seq) == 0 && !gs_origin_equal(&original, origin);
+}
+
 /* True if the state is of the aggregate that the deletion replaces. A state from which it removes nothing may have been
  * created after a DELETE, so it is left to the tombstones of other regions, unless it has a time and rights that only
- * this region can discard. A restart or a full table may have dropped the tombstone of a concurrent deletion. */
+ * this region can discard. A restart or a full table may have dropped the tombstone of a concurrent deletion.
+ * A returning region has applied the concurrent writes before its merged deletion, so its tombstone removes none. */
 static bool is_predecessor(const struct gs_core *core, const struct gs_cell *cell, const struct gs_batch_head *head,
                            const struct effect *effect) {
     const bool is_tracked = !cell->is_restored && core->expiries->tombstones.table.count < GS_TOMBSTONES_MAX;
     return !has_concurrent_deletion(core, cell, head) && !gs_expiry_list_is_replaced(core, cell) &&
-           (effect->removes_data || (is_tracked && gs_aggregate_last_expire(cell->aggregate, &(struct gs_expiry){0}) &&
-                                     holds_rights(core, cell)));
+           (effect->removes_data ||
+            (is_tracked && gs_aggregate_last_expire(cell->aggregate, &(struct gs_expiry){0}) &&
+             (holds_rights(core, cell) || is_merged_copy(core, &head->origin, head->first_seq))));
 }
 
 /* True if the time belongs to a late renewal of the aggregate's predecessor, which is about to be removed. */
@@ -336,11 +343,9 @@ bool gs_expiry_has_late_writes(const struct gs_core *core) {
 static bool is_left_to_merge(const struct gs_core *core, const struct gs_tombstone *tombstone,
                              const struct gs_delta *delta) {
     const struct gs_aggregate *state = tombstone->cell->aggregate;
-    gs_origin original = delta->origin;
-    uint64_t seq = delta->seq;
     return tombstone->replaced == 0 && tombstone->late == NULL && gs_aggregate_exists(state) &&
            !gs_aggregate_has_only_rights(state) && !is_own(core, &delta->origin) &&
-           gs_merged_find_original(core, &original, &seq) == 0 && !gs_origin_equal(&original, &delta->origin);
+           is_merged_copy(core, &delta->origin, delta->seq);
 }
 
 /* A change to an aggregate that has a tombstone. 0 or GS_ENOMEM. */
