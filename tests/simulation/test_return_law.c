@@ -590,6 +590,7 @@ static void test_histories_that_have_failed(void **state) {
         run_pair(138, OFFERED, false);     /* a merged renewal made the successor of a reused id expire */
         run_pair(186, OFFERED, false);     /* a start from a checkpoint lost the conflict of a reused id */
         run_pair(7500006, OFFERED, false); /* a merged reuse removed no visible value, and left the old data */
+        run_pair(7000011, OFFERED, false); /* a reuse removed only the loser of a conflict */
     }
     assert_int_equal(totals.failures, failures);
 }

@@ -130,6 +130,19 @@ struct effect {
     bool leaves_time, removes_data;
 };
 
+static int count_values(void *total, const struct gs_conflict *conflict) {
+    *(size_t *)total += conflict->count;
+    return 0;
+}
+
+/* A value that has lost a conflict is data too, although no state shows it. */
+static bool removes_conflicting_value(const struct gs_aggregate *state, const struct gs_aggregate *rest) {
+    size_t before = 0;
+    size_t after = 0;
+    return gs_aggregate_visit_conflicts(state, count_values, &before) == 0 &&
+           gs_aggregate_visit_conflicts(rest, count_values, &after) == 0 && after < before;
+}
+
 static struct effect try_deletion(const struct gs_cell *cell, const struct gs_delta *deletion) {
     struct effect effect = {.leaves_data = true};
     struct gs_buffer before = {0};
@@ -138,10 +151,11 @@ static struct effect try_deletion(const struct gs_cell *cell, const struct gs_de
     if (rest != NULL && gs_aggregate_apply(rest, deletion) == 0) {
         effect.leaves_data = has_data(rest);
         effect.leaves_time = gs_aggregate_last_expire(rest, &(struct gs_expiry){0});
-        effect.removes_data = !effect.leaves_data || (gs_aggregate_write_value(cell->aggregate, &before) == 0 &&
-                                                      gs_aggregate_write_value(rest, &after) == 0 &&
-                                                      gs_slice_compare(gs_slice_make(before.bytes, before.length),
-                                                                       gs_slice_make(after.bytes, after.length)) != 0);
+        effect.removes_data =
+            !effect.leaves_data || removes_conflicting_value(cell->aggregate, rest) ||
+            (gs_aggregate_write_value(cell->aggregate, &before) == 0 && gs_aggregate_write_value(rest, &after) == 0 &&
+             gs_slice_compare(gs_slice_make(before.bytes, before.length), gs_slice_make(after.bytes, after.length)) !=
+                 0);
     }
     gs_buffer_close(&before);
     gs_buffer_close(&after);
