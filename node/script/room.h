@@ -54,7 +54,7 @@ struct gs_scripts {
     uint64_t action_count;             /* The actions that have ever been compiled. */
     struct gs_script_context *context; /* The state of `ctx` while an action's function runs. */
     /* While Lua parses an action, its arrays are allocated here, so that runs need not copy them. They are all either
-     * temporary or immutable: instructions, constants and debug information. keys.c also uses it for its notes. */
+     * temporary or immutable: instructions, constants and debug information. keys_own.c also uses it for notes. */
     struct gs_arena *code;
     uint64_t *host_steps; /* see gs_script_host; may be NULL */
     int64_t clock_due;    /* The clock is read when `steps_left` falls below this. */
