@@ -77,6 +77,9 @@ class Clocks(unittest.TestCase):
         self.cluster.wait_converged()
         self.eu.stop()
         self.us.stop()
+        # Only an origin's first batch from the future is quarantined. After this write, the region owes no
+        # acknowledgment that could take that place.
+        self.assertEqual(self.ap.add("first").status, 200)
         self.ap.set_clock(600)
         ops = [{"op": "set", "path": "/name", "value": "Ada Lovelace"}]
         response = self.ap.call("POST", "/events", {"eventType": "named", "changes": [
