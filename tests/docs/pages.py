@@ -168,7 +168,7 @@ def play(run, place, commands, promised, show):
     elif LUA_WARNING.search(said) and "warning" not in promise:
         raise AssertionError(f"{place}: the page does not show this warning\n{said}")
     elif not fits(promise, said):
-        raise AssertionError(f"{place}: the page promises\n{promise}\nand the answer is\n{said}")
+        raise AssertionError(f"{place}: the answer is {said!r}, but the page promises\n{promise}")
 
 
 def ask(server, text):
