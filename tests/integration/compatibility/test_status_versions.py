@@ -77,6 +77,10 @@ class StatusVersions(unittest.TestCase):
     def test_closed_incarnation(self):
         self.check(upgraded({"eu": 2}, closed=[EU_EARLIER]), old({"eu": 2, "eu~e0e0": 7}))
 
+    def test_a_response_may_be_larger_and_deeper_than_a_value(self):
+        extras = {"large": [0] * 300_000, "deep": json.loads("[" * 20 + "]" * 20)}
+        self.check({**upgraded({"eu": 5}), **extras}, old({"eu": 2}), ("us", "eu", 3))
+
     def test_first_events_arrive_while_it_waits(self):
         answers = [upgraded({"eu": 2}, {"eu": EU}), upgraded({"eu": 2, "us": 1})]
         self.assertEqual(self.lacking(answers, [old({"eu": 2, "us": 1})], wait=60), set())
