@@ -21,6 +21,7 @@ from pathlib import Path
 from typing import Callable
 
 import sizing
+from benchmark_meters import stolen_seconds
 from benchmark_rows import ROWS, Case
 from benchmark_sides import NodeSide, RedisSide, Side, wait_quiet, wait_stored
 from benchmark_table import Results, Turn, failures, markers, split_page, table, targets, write_page
@@ -162,6 +163,11 @@ def conditions(options: argparse.Namespace, block: str) -> str:
     return f"Measured with version {version} on {machine}, by `tests/bench/run.sh --rows {block}{flags}`.\n"
 
 
+def steal_note(share: float) -> str:
+    """A busy host distorts latencies, so a block says if it was measured on one."""
+    return f"\nThe hypervisor withheld {share:.0%} of the cores' time.\n" if share >= 0.02 else ""
+
+
 def page_of(options: argparse.Namespace, block: str) -> str | None:
     """The file that receives a block."""
     if options.page:
@@ -199,11 +205,13 @@ def small(stage: Stage) -> str:
 
 def run_block(options: argparse.Namespace, name: str, tokens: str) -> bool:
     """Returns whether the row and all its requests succeeded. The other rows run in either case."""
-    begun = time.monotonic()
+    begun, stolen = time.monotonic(), stolen_seconds()
     try:
         with contextlib.ExitStack() as stack:
             stage = Stage(options, tokens, stack)
             text = small(stage) if name == "small" else MEASUREMENTS[name](stage)
+            if name != "soak":  # That row reports the steal time of single minutes.
+                text += steal_note((stolen_seconds() - stolen) / (time.monotonic() - begun))
             failed = failures(stage.turns)
             publish(options, text + (f"\nFailures: {', '.join(failed)}.\n" if failed else ""), name)
     except Exception:

@@ -40,6 +40,10 @@ class Manual(unittest.TestCase):
         self.assertEqual(split_page(benchmark.README)[1], headline(sizing.PERFORMANCE))
         self.assertIn("| shards | ", sizing.current_page())
 
+    def test_a_block_names_a_busy_host(self):
+        self.assertEqual(benchmark.steal_note(0.01), "")
+        self.assertIn("withheld 25% of", benchmark.steal_note(0.25))
+
 
 class Realistic(unittest.TestCase):
     def setUp(self):
