@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/runtime/gateway/controls.h"
+#include "node/service/access/budget.h"
 #include "node/service/context.h"
 #include "node/service/request/members.h"
 
@@ -152,6 +153,9 @@ static int await_reload(struct gs_request *request, struct gs_response *response
     const bool waits = controls->is_reloading != NULL && !gs_request_is_pipelined(request) &&
                        gs_mono_us() - request->begun_us < RELOAD_WAIT_US && controls->is_reloading(controls->watch);
     pthread_mutex_unlock(&controls->lock);
+    if (request->budget.account != NULL) {
+        gs_budget_resume(request); /* The player does not pay for the scan of the directory. */
+    }
     return waits ? gs_await_timer(request, RELOAD_POLL_MS, await_reload) : 0;
 }
 

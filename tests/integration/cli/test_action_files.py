@@ -260,6 +260,15 @@ class Develop(Case):
         self.write({"actions/sell.json": "{}"})
         self.assertNotIn("reload", self.call("POST", "/actions/none", {}).json["detail"])
 
+    def test_a_player_does_not_pay_for_the_wait(self) -> None:
+        self.write({"actions/ping.json": '{"players": true}', **{f"lib/part{n}.lua": "return 1" for n in range(1000)}})
+        self.start("--schemas", "game")
+        self.token = "player:ada"
+        (self.game / "lib/part0.lua").unlink()  # The reload of a removal begins only after a second.
+        for _ in range(2):
+            response = self.call("POST", "/actions/ping", {})
+            self.assertEqual(response.status, 200, response)
+
     def test_files_that_are_removed_while_the_node_is_stopped(self) -> None:
         def restart(folder: str, *removed: str) -> set[str]:
             """Returns the names of the definitions that are stored afterward."""
