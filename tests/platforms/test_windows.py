@@ -115,6 +115,7 @@ class Conformance(unittest.TestCase):
     """The runs are sequential, because concurrent ones slow Wine's TLS handshake beyond the connect timeout."""
 
     def check(self, driver):
+        Built.wine.restart()
         self.assertEqual(subprocess.call([sys.executable, SUITE / "test_clients.py", PROGRAM, driver, *CASES]), 0)
 
     def test_c_static(self):

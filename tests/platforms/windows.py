@@ -66,6 +66,11 @@ class Wine:
     def __init__(self, folder: Path):
         folder.mkdir(exist_ok=True)
         self.command = ["env", f"WINEPREFIX={folder}", "WINEDEBUG=-all", f"WINEDLLOVERRIDES={DISABLED}", "DISPLAY="]
+        self.restart()
+
+    def restart(self) -> None:
+        """Call this after a long pause. A server that Wine starts by itself ends after three idle seconds, and a
+        program that starts at that moment fails."""
         self.close()  # A test that was killed may have left its server.
         try:
             self.control("wineserver", f"-p{IDLE_SECONDS}").check_returncode()
