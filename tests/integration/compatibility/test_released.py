@@ -171,6 +171,7 @@ class ReleasedData(unittest.TestCase):
             node.extra["GS_SHARD"] = "0/2"
             node.start(wait=False)
             wait_for("the node has begun an incarnation", Path(node.directory, "data/notes/self.note").exists, 60)
+            wait_for("the node handles signals", lambda: '"event":"started"' in node.log(), 60)
             node.stop()
             self.assertNotIn("metadata_missing", node.log())
         notes = dict(splitting.query(node, server, "SELECT name, length(bytes) FROM notes"))
