@@ -585,10 +585,11 @@ static void test_histories_that_have_failed(void **state) {
     }
     if (first_seed == 1) {
         run_pair(807762000048, OFFERED,
-                 true);                    /* the heir deletes an entry that hid one which a merge has not trimmed */
-        run_pair(92, OFFERED, false);      /* other regions validated later events while a merge was paused */
-        run_pair(138, OFFERED, false);     /* a merged renewal made the successor of a reused id expire */
-        run_pair(186, OFFERED, false);     /* a start from a checkpoint lost the conflict of a reused id */
+                 true);                /* the heir deletes an entry that hid one which a merge has not trimmed */
+        run_pair(92, OFFERED, false);  /* other regions validated later events while a merge was paused */
+        run_pair(138, OFFERED, false); /* a merged renewal made the successor of a reused id expire */
+        run_pair(186, OFFERED, false); /* a start from a checkpoint lost the conflict of a reused id */
+        run_pair(26, OFFERED, false); /* after a partition, a reuse that removed nothing recorded a needless conflict */
         run_pair(7500006, OFFERED, false); /* a merged reuse removed no visible value, and left the old data */
         run_pair(7000011, OFFERED, false); /* a reuse removed only the loser of a conflict */
     }
@@ -634,6 +635,16 @@ static void test_a_merged_reuse_replaces_fields_that_another_region_has_overwrit
     expect_script(lines, false, "thing/3: score=7\n");
 }
 
+static void test_a_merged_reuse_spares_an_aggregate_that_followed_a_deletion(void **state) {
+    static const char *const lines[] = {
+        "8 2 3 [{'op':'set','path':'/name','value':1},{'op':'expire','inSeconds':1}]",
+        "10 0 3 [{'op':'unset','path':''}]",
+        "11 0 3 [{'op':'set','path':'/name','value':2},{'op':'expire','inSeconds':3600}]",
+        "45 2 3 [{'op':'set','path':'/score','value':7}]", NULL};
+    (void)state;
+    expect_script(lines, false, "thing/3: name=2 score=7\n");
+}
+
 /* The simulator's store keeps every state, so this reads what the core asks of a real one. */
 static void test_retention_keeps_a_few_states_of_an_aggregate_that_changes_constantly(void **state) {
     static struct run run;
@@ -666,6 +677,7 @@ int main(int argc, char **argv) {
         cmocka_unit_test(test_a_renewal_outlives_a_merged_expiry_that_the_heir_inherits),
         cmocka_unit_test(test_a_merged_write_ends_with_an_expiry_that_its_region_lacked),
         cmocka_unit_test(test_a_merged_reuse_replaces_fields_that_another_region_has_overwritten),
+        cmocka_unit_test(test_a_merged_reuse_spares_an_aggregate_that_followed_a_deletion),
         cmocka_unit_test(test_retention_keeps_a_few_states_of_an_aggregate_that_changes_constantly)};
     if (!sim_options_read(&argc, argv)) {
         return 2;

@@ -102,6 +102,7 @@ struct gs_cell {
     bool expiry_came_late : 1; /* the expiry time had already passed when this region received it */
     /* A write arrived after the aggregate had expired, from a region that did not know the expiry time. */
     bool has_unaware_write : 1;
+    bool was_deleted : 1;   /* a change has deleted the aggregate or its expiry time; unknown if `is_restored` */
     bool has_tombstone : 1; /* a tombstone records that the aggregate was deleted on expiry (expiry_races.h) */
     bool erased : 1;        /* the aggregate is erased (erasure.h); also valid while its state is evicted */
     /* The aggregate has a bounded counter, or its schema declares one. The permission to draw its grants may therefore

@@ -203,22 +203,18 @@ static bool has_concurrent_deletion(const struct gs_core *core, const struct gs_
     return tombstone != NULL && !had_applied(core, head, &tombstone->ends[0].origin, tombstone->ends[0].seq);
 }
 
-static bool is_merged_copy(const struct gs_core *core, const gs_origin *origin, uint64_t seq) {
-    gs_origin original = *origin;
-    return gs_merged_find_original(core, &original, &seq) == 0 && !gs_origin_equal(&original, origin);
-}
-
-/* True if the state is of the aggregate that the deletion replaces. A state from which it removes nothing may have been
- * created after a DELETE, so it is left to the tombstones of other regions, unless it has a time and rights that only
- * this region can discard. A restart or a full table may have dropped the tombstone of a concurrent deletion.
- * A returning region has applied the concurrent writes before its merged deletion, so its tombstone removes none. */
+/* True if the state is of the aggregate that the deletion replaces. If it removes nothing, other regions have either
+ * overwritten everything, or created the state after a DELETE. A state that may be of the second kind is left to the
+ * tombstones of other regions, unless it has a time and rights that only this region can discard. A restart or a full
+ * table may have dropped the tombstone of a concurrent deletion. */
 static bool is_predecessor(const struct gs_core *core, const struct gs_cell *cell, const struct gs_batch_head *head,
-                           const struct effect *effect) {
+                           const struct gs_delta *deletion, const struct effect *effect) {
     const bool is_tracked = !cell->is_restored && core->expiries->tombstones.table.count < GS_TOMBSTONES_MAX;
+    struct gs_expiry expiry;
     return !has_concurrent_deletion(core, cell, head) && !gs_expiry_list_is_replaced(core, cell) &&
            (effect->removes_data ||
-            (is_tracked && gs_aggregate_last_expire(cell->aggregate, &(struct gs_expiry){0}) &&
-             (holds_rights(core, cell) || is_merged_copy(core, &head->origin, head->first_seq))));
+            (is_tracked && gs_aggregate_last_expire(cell->aggregate, &expiry) &&
+             (!cell->was_deleted || supersedes(deletion, &expiry) || holds_rights(core, cell))));
 }
 
 /* True if the time belongs to a late renewal of the aggregate's predecessor, which is about to be removed. */
@@ -241,7 +237,7 @@ static enum preparation prepare_for_silent(const struct gs_core *core, const str
         return NOTHING;
     }
     const struct effect effect = try_deletion(cell, delta);
-    if (may_miss && (effect.leaves_data || effect.leaves_time) && is_predecessor(core, cell, head, &effect)) {
+    if (may_miss && (effect.leaves_data || effect.leaves_time) && is_predecessor(core, cell, head, delta, &effect)) {
         return DELETION;
     }
     return holds && !effect.leaves_data ? SPENDING : NOTHING;
@@ -352,6 +348,11 @@ bool gs_expiry_has_late_writes(const struct gs_core *core) {
     return core->expiries->tombstones.queued != NULL;
 }
 
+static bool is_merged_copy(const struct gs_core *core, const gs_origin *origin, uint64_t seq) {
+    gs_origin original = *origin;
+    return gs_merged_find_original(core, &original, &seq) == 0 && !gs_origin_equal(&original, origin);
+}
+
 /* True if a returning region decides by itself whether its write stays in an aggregate that was created again. The
  * postponement that keeps the write may arrive much later, and nothing is restored in such an aggregate. */
 static bool is_left_to_merge(const struct gs_core *core, const struct gs_tombstone *tombstone,
@@ -426,6 +427,10 @@ static int note_replaced_renewal(struct gs_core *core, struct gs_cell *cell, con
     tombstone->replaced = delta->clock;
     core->expiries->tombstones.has_changed = true;
     return had_applied(core, head, &renewal.origin, renewal.seq) ? 0 : gs_ledger_replaced(core, cell, delta, &renewal);
+}
+
+void gs_expiry_notice_deletion(struct gs_cell *cell, const struct gs_delta *delta) {
+    cell->was_deleted |= gs_delta_changes_expiry(delta) && !renews(delta);
 }
 
 /* Applies any change other than an announcement. */
