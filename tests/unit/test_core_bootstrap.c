@@ -319,6 +319,8 @@ static void test_second_is_given_time(void **state) {
     uint64_t first = bootstrap->second_session;
     assert_int_equal(bootstrap->second_link, OTHER + 1);
     core_tick(&world->fixture, GS_COMPARE_ANSWER_MS / 2);
+    struct gs_compare again = {0};
+    assert_false(core_compared(&world->fixture, GS_COMPARE_ASK, &again));
     assert_int_equal(bootstrap->second_session, first);
     const struct gs_compare busy = {.op = GS_COMPARE_END, .session = first, .end = GS_COMPARE_BUSY};
     second_says(world, &busy);
@@ -331,7 +333,6 @@ static void test_second_is_given_time(void **state) {
     struct gs_snapshot part = {.op = GS_SNAPSHOT_CORE, .body = gs_slice_make("nothing that a start knows", 26)};
     say(world, LIAR, &part);
     core_tick(&world->fixture, GS_COMPARE_ANSWER_MS);
-    struct gs_compare again = {0};
     assert_true(core_compared(&world->fixture, GS_COMPARE_ASK, &again));
     assert_int_equal(again.session, second); /* so that a late response still counts */
     gs_compare_close(&again);
