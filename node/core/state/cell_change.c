@@ -30,7 +30,6 @@
 #include "node/core/state/compact.h"
 #include "node/core/state/erasure.h"
 #include "node/core/state/expiry.h"
-#include "node/core/state/expiry_races.h"
 #include "node/core/state/strikes.h"
 #include "node/core/timers/timers.h"
 #include "node/core/turns/turns.h"
@@ -112,13 +111,13 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_ev
     if (gs_rights_move(delta)) {
         gs_quarantine_note_rights_change(core);
     }
+    cell->was_deleted |= gs_delta_changes_expiry(delta) && !gs_expiry_renews(delta);
     cell->moves += gs_rights_only_move(delta);
     gs_waits_notice(core, delta);
     gs_turns_notice(core, cell, delta);
     gs_lost_write_notice(core, cell, event);
     gs_takeover_notice(core, delta);
     gs_strikes_notice(core, delta);
-    gs_expiry_notice_deletion(cell, delta);
     gs_keepers_notice(core, cell, delta);
     if (gs_spend_notice(core, cell, delta) != 0 || gs_rules_count(core, cell, event, delta) != 0 ||
         gs_homes_notice(core, cell, delta) != 0) {

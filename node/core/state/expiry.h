@@ -34,6 +34,7 @@
 struct gs_aggregate;
 struct gs_cell;
 struct gs_core;
+struct gs_delta;
 struct gs_expiry;
 struct gs_tombstone;
 struct gs_update;
@@ -71,6 +72,8 @@ struct gs_tombstones {
 /* True if the expiry time `at_ms` has passed; always false during recovery. All expiry decisions use this function.
  * Like the expiry schedule, it uses the clock of peers/removal_time.h, which guards against a wrong wall clock. */
 bool gs_expiry_has_passed(const struct gs_core *core, uint64_t at_ms);
+/* True if the delta sets or cancels the expiry time, other than by a deletion. */
+bool gs_expiry_renews(const struct gs_delta *delta);
 /* Gets the expiry time of an aggregate in memory, or returns false if it has none. If the aggregate was deleted and
  * only its expiry time remains, the reported time is already due. */
 bool gs_expiry_find(const struct gs_cell *cell, struct gs_expiry *ret_expiry);

@@ -96,15 +96,6 @@ static bool announces(const struct gs_delta *delta) {
     return delta->count == 1 && gs_change_announces_expiry(delta->changes);
 }
 
-static bool renews(const struct gs_delta *delta) {
-    bool any = false;
-    for (const struct gs_change *it = delta->changes; it < delta->changes + delta->count && !any; it++) {
-        any = it->kind == GS_OP_SET && it->path.depth == 1 && gs_slice_is(it->path.names[0], GS_EXPIRY_NAME) &&
-              !gs_change_marks_deletion(it);
-    }
-    return any;
-}
-
 /* --- before another region's deletion --- */
 
 /* True if the aggregate has an event that the batch's writer had not applied: of this region, or of any. */
@@ -208,13 +199,11 @@ static bool has_concurrent_deletion(const struct gs_core *core, const struct gs_
  * tombstones of other regions, unless it has a time and rights that only this region can discard. A restart or a full
  * table may have dropped the tombstone of a concurrent deletion. */
 static bool is_predecessor(const struct gs_core *core, const struct gs_cell *cell, const struct gs_batch_head *head,
-                           const struct gs_delta *deletion, const struct effect *effect) {
+                           const struct effect *effect) {
     const bool is_tracked = !cell->is_restored && core->expiries->tombstones.table.count < GS_TOMBSTONES_MAX;
-    struct gs_expiry expiry;
     return !has_concurrent_deletion(core, cell, head) && !gs_expiry_list_is_replaced(core, cell) &&
-           (effect->removes_data ||
-            (is_tracked && gs_aggregate_last_expire(cell->aggregate, &expiry) &&
-             (!cell->was_deleted || supersedes(deletion, &expiry) || holds_rights(core, cell))));
+           (effect->removes_data || (is_tracked && gs_aggregate_last_expire(cell->aggregate, &(struct gs_expiry){0}) &&
+                                     (!cell->was_deleted || holds_rights(core, cell))));
 }
 
 /* True if the time belongs to a late renewal of the aggregate's predecessor, which is about to be removed. */
@@ -237,7 +226,7 @@ static enum preparation prepare_for_silent(const struct gs_core *core, const str
         return NOTHING;
     }
     const struct effect effect = try_deletion(cell, delta);
-    if (may_miss && (effect.leaves_data || effect.leaves_time) && is_predecessor(core, cell, head, delta, &effect)) {
+    if (may_miss && (effect.leaves_data || effect.leaves_time) && is_predecessor(core, cell, head, &effect)) {
         return DELETION;
     }
     return holds && !effect.leaves_data ? SPENDING : NOTHING;
@@ -368,7 +357,7 @@ static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, co
                         const struct gs_event *event, const struct gs_delta *delta) {
     bool late = is_late(core, tombstone, head, delta);
     const bool is_replaced = late && tombstone->replaced != 0; /* so even a renewal is removed */
-    bool ends = gs_delta_changes_expiry(delta) && !(is_replaced && renews(delta));
+    bool ends = gs_delta_changes_expiry(delta) && !(is_replaced && gs_expiry_renews(delta));
     if (ends) {
         gs_tombstone_add_end(core, tombstone, delta);
     }
@@ -416,8 +405,9 @@ static int note_replaced_renewal(struct gs_core *core, struct gs_cell *cell, con
     if (tombstone->replaced != 0) {
         const struct gs_delta deletion = {
             .origin = tombstone->ends[0].origin, .seq = tombstone->ends[0].seq, .clock = tombstone->replaced};
-        return renews(delta) && is_late(core, tombstone, head, delta) ? gs_ledger_replaced(core, cell, &deletion, delta)
-                                                                      : 0;
+        return gs_expiry_renews(delta) && is_late(core, tombstone, head, delta)
+                   ? gs_ledger_replaced(core, cell, &deletion, delta)
+                   : 0;
     }
     if (!is_replacement(event)) {
         return 0;
@@ -427,10 +417,6 @@ static int note_replaced_renewal(struct gs_core *core, struct gs_cell *cell, con
     tombstone->replaced = delta->clock;
     core->expiries->tombstones.has_changed = true;
     return had_applied(core, head, &renewal.origin, renewal.seq) ? 0 : gs_ledger_replaced(core, cell, delta, &renewal);
-}
-
-void gs_expiry_notice_deletion(struct gs_cell *cell, const struct gs_delta *delta) {
-    cell->was_deleted |= gs_delta_changes_expiry(delta) && !renews(delta);
 }
 
 /* Applies any change other than an announcement. */
@@ -487,8 +473,9 @@ int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_
         gs_expiry_note_announcement(core, &head->origin);
     }
     if (cell->announced) {
-        gs_ack_schedule(core, 0);                                       /* a write may be waiting for it */
-    } else if (was_announced || (!announces(delta) && renews(delta))) { /* further renewals are probably on their way */
+        gs_ack_schedule(core, 0); /* a write may be waiting for it */
+    } else if (was_announced ||
+               (!announces(delta) && gs_expiry_renews(delta))) { /* further renewals are probably on their way */
         return gs_expiry_put(core, cell, gs_removal_time_ms(core) + GS_EXPIRY_SLOT_MS);
     }
     return 0;

@@ -36,8 +36,6 @@ int gs_expiry_precede(struct gs_core *core, const struct gs_batch_head *head, co
  * it tracks deletions of expired aggregates and the writes that are concurrent with them. Returns 0 or GS_ENOMEM. */
 int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
                     const struct gs_event *event, const struct gs_delta *delta);
-/* Call it for every applied change. It maintains `was_deleted` of the cell. */
-void gs_expiry_notice_deletion(struct gs_cell *cell, const struct gs_delta *delta);
 /* Call it for each change that an earlier attempt of a merge has applied, because a restart forgets which of them are
  * still to be deleted. `past` is the causal past of its batch. Returns 0 or GS_ENOMEM. */
 int gs_expiry_recall_merged(struct gs_core *core, const struct gs_vector *past, const struct gs_event_change *change);

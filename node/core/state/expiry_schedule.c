@@ -112,6 +112,15 @@ int gs_expiry_release(struct gs_core *core, uint32_t limit) {
     return error;
 }
 
+bool gs_expiry_renews(const struct gs_delta *delta) {
+    bool any = false;
+    for (const struct gs_change *it = delta->changes; it < delta->changes + delta->count && !any; it++) {
+        any = it->kind == GS_OP_SET && it->path.depth == 1 && gs_slice_is(it->path.names[0], GS_EXPIRY_NAME) &&
+              !gs_change_marks_deletion(it);
+    }
+    return any;
+}
+
 bool gs_expiry_find(const struct gs_cell *cell, struct gs_expiry *ret_expiry) {
     if (!gs_aggregate_expiry(cell->aggregate, ret_expiry)) {
         return false;
