@@ -2,6 +2,7 @@
 
 usage: test_command_report.py GLOBALSTATE
 """
+import contextlib
 import json
 import os
 import subprocess
@@ -15,6 +16,7 @@ from support.http_client import token
 from support.players import player_id, put_schema, succeed
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
+TIMEOUT_S = 180  # Under TSan, the largest previews take many seconds of CPU time.
 
 
 class Report(unittest.TestCase):
@@ -34,7 +36,8 @@ class Report(unittest.TestCase):
         return transaction(*(change(f"{self.name}/{id}", *each) for id, each in ops.items()), eventType=kind)
 
     def post(self, path: str, body: Any) -> Any:
-        return succeed(self.node.call("POST", path, body)).json
+        with contextlib.closing(self.node.client(timeout=TIMEOUT_S)) as client:
+            return succeed(client.call("POST", path, body)).json
 
     def write(self, kind: str, **ops: Any) -> Any:
         return self.post("/events", self.event(kind, **ops))
@@ -46,7 +49,7 @@ class Report(unittest.TestCase):
         done = self.cluster.run("rollback", "--since", since, "--reason", reason, *words,
                                 *([] if "--event-type" in words else ["--event-type", self.name]),
                                 "--url", f"http://127.0.0.1:{self.node.http_port}",
-                                "--token-file", self.cluster.token_file)
+                                "--token-file", self.cluster.token_file, timeout=TIMEOUT_S)
         self.assertEqual(done.returncode, status, done)
         return str(done.stdout)
 
