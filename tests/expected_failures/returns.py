@@ -7,7 +7,7 @@ from expected_failures.programs import Programs
 from expected_failures.stage import expect
 
 HEIR, VOTER, VICTIM = range(3)  # the enums of return_history.h
-MIXED, MIXED_TOO, _, _, _, FLAGGED = range(6)
+MIXED, MIXED_TOO, _, EXPIRING, _, FLAGGED = range(6)
 Step = Tuple[int, int, int, str]  # its number, its region, its aggregate and its text; the cut begins at step 9
 NAME = "{'op':'set','path':'/name','value':1}"
 SCORE = "{'op':'set','path':'/score','value':7}"
@@ -35,6 +35,17 @@ def return_forgets_reused_id(programs: Programs) -> None:
     output = programs.run("tests/simulation/test_return_law", "--first", "202", "--seeds", "1",
                           "--options", "shipped,strict")
     expect(output.find(r"has no conflict of (\S+)"), [])
+
+
+@expected_failure(
+    "A merged reuse of an id keeps the old aggregate if other regions have overwritten all of its fields, and if they "
+    "cannot tell it from a successor, because they have applied an earlier deletion or started from a checkpoint.",
+    wrong=["name=2 score=7"], runs_programs=True)
+def merged_reuse_keeps_fields_after_earlier_deletion(programs: Programs) -> None:
+    steps = [(1, HEIR, EXPIRING, f"[{NAME}]"), (2, HEIR, EXPIRING, "[{'op':'unset','path':''}]"),
+             (8, VICTIM, EXPIRING, f"[{NAME},{{'op':'expire','inSeconds':1}}]"),
+             (10, HEIR, EXPIRING, "[{'op':'set','path':'/name','value':2}]"), (45, VICTIM, EXPIRING, f"[{SCORE}]")]
+    expect_law(programs, steps, r"^thing/3: ?(.*)", ["score=7"])
 
 
 @expected_failure(
