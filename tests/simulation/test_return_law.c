@@ -72,8 +72,8 @@ struct run {
     unsigned exempt, *exempt_after;
     struct sim_rng rng; /* for the faults that both runs have */
     struct sim_outages outages;
-    uint32_t next;      /* step */
-    uint64_t expiry_ms; /* of the last short expiry */
+    uint32_t next;                     /* step */
+    uint64_t expiry_ms[SIM_STEPS_MAX]; /* of each step that sets a short expiry */
     struct sim_step_event events[SIM_STEPS_MAX];
     struct gs_buffer outcome;
 };
@@ -202,11 +202,14 @@ static bool perform(struct run *run, const struct sim_step *step, struct sim_ste
 
 /* Loading a state delays a write by milliseconds, so a step at the very time of an expiry could precede it in one run
  * and follow it in the other. */
-static void avoid_expiry_time(struct run *run, const struct sim_step *step) {
-    if (sim_loads_states(run->world) && step->targets[0] == SIM_EXPIRING && run->world->now_ms == run->expiry_ms) {
-        pass(run, STEP_MS / 2);
+static void avoid_expiry_time(struct run *run, uint32_t number) {
+    const struct sim_step *step = &run->history->steps[number];
+    for (uint32_t i = 0; i < number && sim_loads_states(run->world) && step->targets[0] == SIM_EXPIRING; i++) {
+        if (run->world->now_ms == run->expiry_ms[i]) {
+            pass(run, STEP_MS / 2);
+        }
     }
-    run->expiry_ms = strstr(step->texts[0], "'inSeconds':1}") != NULL ? run->world->now_ms + 1000 : run->expiry_ms;
+    run->expiry_ms[number] = strstr(step->texts[0], "'inSeconds':1}") != NULL ? run->world->now_ms + 1000 : 0;
 }
 
 static void take_step(struct run *run, uint32_t episode, uint32_t cut_at) {
@@ -219,7 +222,7 @@ static void take_step(struct run *run, uint32_t episode, uint32_t cut_at) {
     if (run->suspends) {
         sim_history_draw(run->history, run->world, episode, cut_at);
     }
-    avoid_expiry_time(run, step);
+    avoid_expiry_time(run, number);
     if (step->delay_ms > 0) {
         pass(run, step->delay_ms);
     }
@@ -590,8 +593,9 @@ static void test_histories_that_have_failed(void **state) {
         run_pair(138, OFFERED, false); /* a merged renewal made the successor of a reused id expire */
         run_pair(186, OFFERED, false); /* a start from a checkpoint lost the conflict of a reused id */
         run_pair(26, OFFERED, false); /* after a partition, a reuse that removed nothing recorded a needless conflict */
-        run_pair(7500006, OFFERED, false); /* a merged reuse removed no visible value, and left the old data */
-        run_pair(7000011, OFFERED, false); /* a reuse removed only the loser of a conflict */
+        run_pair(7500006, OFFERED, false);      /* a merged reuse removed no visible value, and left the old data */
+        run_pair(605477000058, OFFERED, false); /* a write met an expiry time other than the latest */
+        run_pair(7000011, OFFERED, false);      /* a reuse removed only the loser of a conflict */
     }
     assert_int_equal(totals.failures, failures);
 }
