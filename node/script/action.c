@@ -3,7 +3,6 @@
 #include "node/script/constructors.h"
 #include "node/script/context.h"
 #include "node/script/diagnostics.h"
-#include "node/script/keys.h"
 #include "node/script/language.h"
 #include "node/script/modules.h"
 #include "node/script/proxy.h"
@@ -50,7 +49,6 @@ static int call_run(lua_State *lua) {
         gs_room_fail(lua, "the result has %zu bytes; the limit is %d", result.length, GS_SCRIPT_RESULT_MAX);
     }
     context->outcome->result = gs_script_context_copy(lua, result);
-    gs_keys_check_updates(lua);
     return 0;
 }
 

@@ -35,16 +35,16 @@ static bool admit_text(struct gs_scripts *scripts, size_t size) {
     return !scripts->is_action || size <= GS_SCRIPT_STRING_MAX;
 }
 
-/* Resizes an array of the parser. The size of the source bounds these arrays. */
+/* Resizes an array outside the block. The size of the source, or the limit of steps, bounds these arrays. */
 static void *resize_code(struct gs_scripts *scripts, void *pointer, size_t old_size, size_t size) {
     if (size <= old_size) {
         return size == 0 ? NULL : pointer;
     }
-    void *bigger = scripts->code != NULL ? gs_arena_alloc(scripts->code, size) : NULL;
-    if (bigger == NULL) {
+    void *bigger = scripts->code != NULL ? gs_arena_alloc(scripts->code, size) : take(scripts, size);
+    if (bigger == NULL && scripts->code != NULL) {
         scripts->error = GS_ENOMEM;
         scripts->full = true;
-    } else if (pointer != NULL) {
+    } else if (bigger != NULL && pointer != NULL) {
         memcpy(bigger, pointer, old_size);
     }
     return bigger;
@@ -54,6 +54,7 @@ static void *resize_code(struct gs_scripts *scripts, void *pointer, size_t old_s
 void *gs_room_resize(void *context, void *pointer, size_t old_size, size_t size) {
     struct gs_scripts *scripts = context;
     if (pointer == NULL) {
+        scripts->allocations += size > 0;
         /* For a new object, Lua passes its type as the old size. */
         if (old_size == LUA_TSTRING && size > scripts->text_longest && !admit_text(scripts, size)) {
             return reject(scripts);

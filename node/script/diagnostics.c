@@ -1,7 +1,6 @@
 #include "node/script/diagnostics.h"
 
 #include "node/script/context.h"
-#include "node/script/keys.h"
 #include "node/script/lines.h"
 #include "node/script/proxy.h"
 #include "node/script/tables.h"
@@ -72,7 +71,6 @@ static void print_table(lua_State *lua, int index, int depth) {
     bool is_list = true;
     bool is_shown = depth < DEPTH_MAX;
     luaL_checkstack(lua, LUA_MINSTACK, NULL);
-    index = gs_keys_peek(lua, index);
     for (lua_pushnil(lua); is_shown && lua_next(lua, index) != 0; lua_pop(lua, 1)) {
         gs_room_spend(lua, 1);
         is_list = is_list && lua_isinteger(lua, -2) && lua_tointeger(lua, -2) == ++count;

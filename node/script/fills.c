@@ -13,7 +13,8 @@ enum {
     BY_KEY = 2, /* from `pairs`, which yields the integers of a map only if they are declared */
     BY_POSITION = 4,
     BY_LENGTH = 8,
-    COPIES = 256 /* The bits below it belong to enum gs_use. */
+    COPIES = 256, /* The bits below it belong to enum gs_use. */
+    REMOVES_FORM = 512
 };
 enum { DOUBTS_MAX = 64 }; /* of a run, because each takes memory */
 enum { LOOP_TOKENS_MAX = 400, NAME_SLOTS = 4096, NESTING_MAX = 256 /* more than Lua accepts */ };
@@ -144,6 +145,13 @@ static bool copies_member(struct gs_slice source, struct gs_token token, struct 
                         "! [ ? ] = ! [ ? ] or K|! [ ? ( ? ) ] = ! [ ? ( ? ) ] or K|"));
 }
 
+/* True if `token` begins `type(k) == "number" then t[k] = nil`, or a similar test of a key's form. */
+static bool removes_form(struct gs_slice source, struct gs_token token) {
+    return (take_phrase(source, &token, token.text, "type ( ?|")
+                ? take_phrase(source, &token, token.text, "! ) ? ? then ? [ ! ] = nil|! ) then ? [ ! ] = nil|")
+                : take_phrase(source, &token, token.text, "! ~= ? ( ! ) then ? [ ! ] = nil|"));
+}
+
 void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source, struct gs_arena *code) {
     uint8_t variables[NAME_SLOTS] = {0};
     bool converts = false;
@@ -166,6 +174,7 @@ void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source, st
         lines[token.line] |= converts && use == 2 * GS_USE_KEYS ? 0 : use;
         loop = gs_slice_is(token.text, "in") ? previous : gs_slice_is(token.text, "end") ? (struct gs_token){0} : loop;
         lines[token.line] |= is_among(token, "[") && copies_member(source, previous, loop) ? COPIES : 0;
+        lines[loop.line] |= loop.line > 0 && removes_form(source, token) ? REMOVES_FORM : 0;
         if (is_among(token, "([{")) {
             const bool is_index = is_among(token, "[") && !is_among(previous, "{,;");
             open[++depth] = (struct bracket){token.line, is_index, 0};
@@ -195,6 +204,10 @@ static unsigned read_calling_line(lua_State *lua) {
 
 bool gs_fills_is_copy(lua_State *lua) {
     return (read_calling_line(lua) & COPIES) != 0;
+}
+
+bool gs_fills_removes_form(lua_State *lua) {
+    return (read_calling_line(lua) & REMOVES_FORM) != 0;
 }
 
 bool gs_fills_is_harmless(lua_State *lua, enum gs_use use) {

@@ -21,6 +21,8 @@ enum gs_fill {
 enum gs_fill gs_fills_classify(lua_State *lua);
 /* True if that line copies a member to another key, as `t[tostring(k)] = t[k]` does. */
 bool gs_fills_is_copy(lua_State *lua);
+/* True if the line that has called `pairs` begins a loop that removes the keys of one type. */
+bool gs_fills_removes_form(lua_State *lua);
 
 enum gs_use {
     GS_USE_KEYS = 16,  /* A loop converts its keys, or depends on neither their type nor their order. */

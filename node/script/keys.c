@@ -101,11 +101,11 @@ static bool has_member(lua_State *lua) {
 
 /* Lua calls __index and __newindex only for a key that the table lacks. */
 static int map_index(lua_State *lua) {
-    return push_other_key(lua) && lua_rawget(lua, TABLE) != LUA_TNIL;
+    return push_other_key(lua, KEY) && lua_rawget(lua, TABLE) != LUA_TNIL;
 }
 
 static int map_insert(lua_State *lua) {
-    if (push_other_key(lua) && has_member(lua)) {
+    if (push_other_key(lua, KEY) && has_member(lua)) {
         lua_copy(lua, -2, KEY);
         gs_keys_mark(lua, TABLE, GS_MARK_MAP); /* Its integers are names, even if only 1 to n remain. */
     }

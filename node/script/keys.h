@@ -5,9 +5,9 @@
  * tables. An assignment updates the member that the latest lookup of its key has found. Without such a lookup, an own
  * table gets both forms, as in plain Lua, with a warning. A list of JSON has only integer keys.
  *
- * Such an assignment may also be the first half of `t[new] = value; t[old] = nil`. The member is therefore held
- * outside the table, until the script uses its old key or the whole table. If that use is a removal, the member gets
- * the new key, as in plain Lua.
+ * In an own table, the updated member moves to the assigned form, where plain Lua has the new value too. The vacated
+ * key still finds it, also as a position, and JSON gets the original form. Removing the vacated key only ends this
+ * link, so `t[new] = value; t[old] = nil` converts a key, whatever the script does in between.
  *
  * A table's mark is a metatable, which a script cannot access. Private to node/script/. */
 #ifndef GS_NODE_SCRIPT_KEYS_H
@@ -47,13 +47,17 @@ bool gs_keys_may_be_list(lua_State *lua, int index, bool is_whole_value);
  * A table whose integer keys have all been replaced with their strings does not count. */
 bool gs_keys_are_confused(lua_State *lua, int index, bool has_integers);
 
-/* Returns the held members to the table at the absolute `index`. Call it before raw access to a script's table. */
-void gs_keys_release(lua_State *lua, int index);
-/* Returns the index of a table with all of its members, but releases none. It may push a copy. */
-int gs_keys_peek(lua_State *lua, int index);
-
-/* Warns of each member that the run has assigned under one form, and removed under the other. Overwrites the stack. */
-void gs_keys_check_updates(lua_State *lua);
+/* The next five functions take absolute indexes, and do nothing for a table in which no member has moved.
+ * A key and nil are on top of the stack. If the key is vacated, this replaces nil with its member, and returns true. */
+bool gs_keys_follow(lua_State *lua, int table);
+/* Returns the index of a table whose members have their original keys. It may push a copy. */
+int gs_keys_restore(lua_State *lua, int table);
+/* Moves the members back to their vacated positions. The caller must be a C function. */
+void gs_keys_restore_positions(lua_State *lua, int table);
+/* Gives a copy the vacated keys of its source. */
+void gs_keys_inherit(lua_State *lua, int copy, int source);
+/* A loop that removes one form of all keys does not visit the vacated ones. Makes the current forms its originals. */
+void gs_keys_begin_loop(lua_State *lua, int table);
 
 /* Returns the name for the key at `index`, and replaces a whole number there with that string. The bytes are NULL for a
  * key that no map can have. They stay valid until the run ends. */

@@ -14,21 +14,21 @@ enum {
     IS_CONFUSED = 8,  /* It has kept the two forms of a key apart. */
     IS_OUTDATED = 16, /* One of these was an integer that was assigned beside its string. */
     IS_NOTHING = 32,  /* It is the table of `return {}`, or of `return {name = nil}`. */
-    HAS_HELD = 64,    /* It has notes of the kind HELD. */
+    HAS_MOVES = 64,   /* A member has moved to the other form of its key. */
     TRAITS = 128
 };
 
 /* The addresses are the keys of the metatables in the registry. */
 static const char own_marks[TRAITS];
 
-/* The registry has a map for each kind of note, from an own table and a key to a value. */
+/* What is known about a key that an own table lacks. */
 enum note {
-    FOUND,   /* true, if the key's latest lookup has found its other form */
-    UPDATED, /* the gs_script_site that has then assigned to that member */
-    HELD,    /* The member's value, while it is outside the table. Lua would otherwise not report its removal. */
-    NOTES
+    UNKNOWN,
+    FOUND,   /* Its latest lookup has found the other form. */
+    VACATED, /* Its member has moved to the other form. */
+    ORIGINAL /* It is vacated, and is the form that the member had first. */
 };
-static const char notes[NOTES]; /* Its address also marks a deleted note, because nil could cause constant rehashing. */
+static const char notes; /* Its address is the registry's key of the notes, which are indexed by table and key. */
 
 bool gs_keys_are_confused(lua_State *lua, int index, bool has_integers) {
     return (read_metatable(lua, index, TRAITS_ELEMENT) & (has_integers ? IS_CONFUSED : IS_OUTDATED)) != 0;
@@ -39,55 +39,98 @@ static unsigned read_traits(lua_State *lua) {
     return (unsigned)lua_tointeger(lua, lua_upvalueindex(1));
 }
 
-/* Pushes the note about the key at the positive `index`, and returns its type. */
-static int push_note(lua_State *lua, enum note kind, int index) {
-    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes[kind]);
-    for (int level = 0; level < 2 && lua_istable(lua, -1); level++) {
-        lua_pushvalue(lua, level == 0 ? TABLE : index);
-        (void)lua_rawget(lua, -2);
-        lua_remove(lua, -2);
-    }
-    if (lua_touserdata(lua, -1) == notes) {
-        lua_pop(lua, 1);
-        lua_pushnil(lua);
-    }
-    return lua_type(lua, -1);
+/* All stack indexes below are absolute. */
+static enum note read_note(lua_State *lua, int table, int key) {
+    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes);
+    lua_pushvalue(lua, table);
+    const bool has_notes = lua_rawget(lua, -2) != LUA_TNIL;
+    lua_pushvalue(lua, key);
+    const lua_Integer note = has_notes && lua_rawget(lua, -2) != LUA_TNIL ? lua_tointeger(lua, -1) : UNKNOWN;
+    lua_pop(lua, 3);
+    return (enum note)note;
 }
 
-/* Pushes the member whose key is on top of the stack, even if it is held, and returns its type. */
-static int push_member(lua_State *lua) {
-    lua_pushvalue(lua, -1);
-    const int type = lua_rawget(lua, TABLE);
-    if (type != LUA_TNIL || (read_traits(lua) & HAS_HELD) == 0) {
-        return type;
+/* Until `code` is reset, tables grow in the call's arena, so that the rule does not use up the script's memory. */
+static struct gs_scripts *use_arena(lua_State *lua) {
+    struct gs_scripts *room = gs_room_of(lua);
+    room->code = gs_script_may_warn(lua) ? room->context->call->arena : NULL;
+    return room;
+}
+
+static void write_note(lua_State *lua, int table, int key, enum note note) {
+    if (read_note(lua, table, key) == note) {
+        return;
     }
-    lua_pop(lua, 1);
-    return push_note(lua, HELD, lua_gettop(lua));
+    struct gs_scripts *room = use_arena(lua);
+    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes);
+    lua_pushvalue(lua, table);
+    if (lua_rawget(lua, -2) == LUA_TNIL) {
+        lua_pushvalue(lua, table);
+        lua_newtable(lua);
+        lua_copy(lua, -1, -3);
+        lua_rawset(lua, -4);
+    }
+    lua_pushvalue(lua, key);
+    lua_pushinteger(lua, note);
+    lua_rawset(lua, -3);
+    lua_pop(lua, 2);
+    room->code = NULL;
 }
 
 /* True if the table has the other form of the key. That form and its value are then on top of the stack. */
-static bool has_other_key(lua_State *lua) {
-    return push_other_key(lua) && push_member(lua) != LUA_TNIL;
+static bool has_other_key(lua_State *lua, int table, int key) {
+    if (!push_other_key(lua, key)) {
+        return false;
+    }
+    lua_pushvalue(lua, -1);
+    return lua_rawget(lua, table) != LUA_TNIL;
+}
+
+static bool has_moves(lua_State *lua, int table) {
+    return (read_metatable(lua, table, TRAITS_ELEMENT) & HAS_MOVES) != 0;
+}
+
+bool gs_keys_follow(lua_State *lua, int table) {
+    const int key = lua_gettop(lua) - 1;
+    if (has_moves(lua, table) && read_note(lua, table, key) >= VACATED && has_other_key(lua, table, key)) {
+        lua_copy(lua, -1, key + 1);
+    }
+    lua_settop(lua, key + 1);
+    return !lua_isnil(lua, -1);
+}
+
+static bool has_position(lua_State *lua, int table, lua_Integer position) {
+    lua_pushinteger(lua, position);
+    const bool is_present = lua_rawgeti(lua, table, position) != LUA_TNIL || gs_keys_follow(lua, table);
+    lua_pop(lua, 2);
+    return is_present;
+}
+
+/* Continues Lua's search for a border among the vacated positions. */
+static int own_length(lua_State *lua) {
+    lua_Integer border = (lua_Integer)lua_rawlen(lua, TABLE);
+    lua_Integer gap = 1;
+    for (; border < LUA_MAXINTEGER / 4 && has_position(lua, TABLE, border + gap); gap *= 2) {
+        border += gap;
+    }
+    while ((gap /= 2) > 0) {
+        border += has_position(lua, TABLE, border + gap) ? gap : 0;
+    }
+    lua_pushinteger(lua, border);
+    return 1;
 }
 
 static int own_index(lua_State *lua);
 static int own_insert(lua_State *lua);
 
-static int held_length(lua_State *lua) {
-    gs_keys_release(lua, TABLE);
-    lua_pushinteger(lua, (lua_Integer)lua_rawlen(lua, TABLE));
-    return 1;
-}
-
-/* `index` is absolute. */
 static void set_traits(lua_State *lua, int index, unsigned traits) {
     static const luaL_Reg methods[] = {
-        {"__len", held_length}, {"__index", own_index}, {"__newindex", own_insert}, {NULL, NULL}};
+        {"__len", own_length}, {"__index", own_index}, {"__newindex", own_insert}, {NULL, NULL}};
     if (lua_rawgetp(lua, LUA_REGISTRYINDEX, &own_marks[traits]) == LUA_TNIL) {
         lua_pop(lua, 1);
         lua_createtable(lua, TRAITS_ELEMENT, 2);
         lua_pushinteger(lua, traits);
-        luaL_setfuncs(lua, (traits & HAS_HELD) != 0 ? methods : methods + 1, 1);
+        luaL_setfuncs(lua, (traits & HAS_MOVES) != 0 ? methods : methods + 1, 1);
         lua_pushinteger(lua, traits);
         lua_rawseti(lua, -2, TRAITS_ELEMENT);
         lua_pushvalue(lua, -1);
@@ -100,47 +143,68 @@ static bool is_top_level(lua_State *lua) {
     return gs_room_of(lua)->context == NULL;
 }
 
-/* Copies the members of the table on top of the stack, without deleted notes. */
-static void copy_members(lua_State *lua, int target) {
-    for (lua_pushnil(lua); lua_next(lua, -2) != 0; lua_pop(lua, 1)) {
-        if (lua_touserdata(lua, -1) != notes) {
-            lua_pushvalue(lua, -2);
-            lua_pushvalue(lua, -2);
-            lua_rawset(lua, target);
+/* For a member that lua_next has pushed at `key`: pushes its key's other form, and returns the note about that. */
+static enum note push_former_key(lua_State *lua, int table, int key) {
+    return push_other_key(lua, key) ? read_note(lua, table, key + 2) : UNKNOWN;
+}
+
+int gs_keys_restore(lua_State *lua, int table) {
+    if (!has_moves(lua, table)) {
+        return table;
+    }
+    luaL_checkstack(lua, LUA_MINSTACK, NULL);
+    const int copy = lua_gettop(lua) + 1;
+    bool has_originals = false, has_integers = false, is_list = true;
+    lua_Integer count = 0;
+    for (lua_pushnil(lua); lua_next(lua, table) != 0; lua_settop(lua, copy)) {
+        has_integers |= lua_isinteger(lua, copy);
+        has_originals |= push_former_key(lua, table, copy) == ORIGINAL;
+        is_list = is_list && has_position(lua, table, ++count);
+    }
+    if (!has_originals || (!has_integers && !is_list)) { /* Only strings make a map of scattered numbers. */
+        return table;
+    }
+    lua_newtable(lua);
+    set_traits(lua, copy, read_metatable(lua, table, TRAITS_ELEMENT));
+    for (lua_pushnil(lua); lua_next(lua, table) != 0; lua_settop(lua, copy + 1)) {
+        lua_pushvalue(lua, push_former_key(lua, table, copy + 1) == ORIGINAL ? -1 : copy + 1);
+        lua_pushvalue(lua, copy + 2);
+        lua_rawset(lua, copy);
+    }
+    return copy;
+}
+
+void gs_keys_restore_positions(lua_State *lua, int table) {
+    const int top = lua_gettop(lua);
+    for (lua_Integer i = 1; has_moves(lua, table) && lua_geti(lua, table, i) != LUA_TNIL; i++) {
+        lua_seti(lua, table, i);
+    }
+    lua_settop(lua, top);
+}
+
+/* Copies the notes about the vacated keys of `source`, but none greater than `limit`. */
+static void copy_notes(lua_State *lua, int target, int source, enum note limit) {
+    luaL_checkstack(lua, LUA_MINSTACK, NULL);
+    const int key = lua_gettop(lua) + 1;
+    for (lua_pushnil(lua); lua_next(lua, source) != 0; lua_settop(lua, key)) {
+        const enum note note = push_former_key(lua, source, key);
+        if (note >= VACATED) {
+            write_note(lua, target, key + 2, note < limit ? note : limit);
+            set_traits(lua, target, read_metatable(lua, source, TRAITS_ELEMENT));
         }
     }
 }
 
-int gs_keys_peek(lua_State *lua, int index) {
-    if ((read_metatable(lua, index, TRAITS_ELEMENT) & HAS_HELD) == 0) {
-        return index;
+void gs_keys_inherit(lua_State *lua, int copy, int source) {
+    if (has_moves(lua, source)) {
+        copy_notes(lua, copy, source, ORIGINAL);
     }
-    lua_newtable(lua);
-    const int whole = lua_gettop(lua);
-    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes[HELD]);
-    lua_pushvalue(lua, index);
-    copy_members(lua, whole);
-    (void)lua_rawget(lua, -2);
-    copy_members(lua, whole);
-    lua_settop(lua, whole);
-    return whole;
 }
 
-void gs_keys_release(lua_State *lua, int index) {
-    const unsigned traits = read_metatable(lua, index, TRAITS_ELEMENT);
-    if ((traits & HAS_HELD) == 0) {
-        return;
+void gs_keys_begin_loop(lua_State *lua, int table) {
+    if (has_moves(lua, table) && gs_fills_removes_form(lua)) {
+        copy_notes(lua, table, table, VACATED);
     }
-    luaL_checkstack(lua, LUA_MINSTACK, NULL);
-    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes[HELD]);
-    lua_pushvalue(lua, index);
-    (void)lua_rawget(lua, -2);
-    copy_members(lua, index);
-    lua_copy(lua, index, -1);
-    lua_pushnil(lua);
-    lua_rawset(lua, -3);
-    lua_pop(lua, 1);
-    set_traits(lua, index, traits & ~(unsigned)HAS_HELD);
 }
 
 /* `type` is that of the key at `index`. */
@@ -187,7 +251,7 @@ static void warn_of_confusion(lua_State *lua, unsigned traits) {
                    digits, digits);
 }
 
-/* The functions that work on the positions of a list never use the other form in an own table. */
+/* The functions that work on the positions of a list use the other form only for a vacated position. */
 static bool is_position(lua_State *lua) {
     return lua_type(lua, KEY) == LUA_TNUMBER && is_called_by_built_in(lua);
 }
@@ -196,9 +260,9 @@ static bool is_position(lua_State *lua) {
  * as an ordered set. */
 static bool accepts_other_key(lua_State *lua, unsigned traits) {
     const int top = lua_gettop(lua);
-    lua_pushinteger(lua, 1);
-    const int first = push_member(lua);
-    const bool is_ordered_set = first == LUA_TSTRING && push_member(lua) != LUA_TNIL;
+    lua_pushliteral(lua, "1");
+    const int first = read_note(lua, TABLE, top + 1) == ORIGINAL ? LUA_TNIL : lua_rawgeti(lua, TABLE, 1);
+    const bool is_ordered_set = first == LUA_TSTRING && lua_rawget(lua, TABLE) != LUA_TNIL;
     lua_settop(lua, top);
     if (first != LUA_TNIL && (traits & IS_CATALOG) == 0 && (is_ordered_set || (traits & HAS_NAMES) != 0)) {
         warn_of_confusion(lua, traits);
@@ -207,143 +271,80 @@ static bool accepts_other_key(lua_State *lua, unsigned traits) {
     return true;
 }
 
-/* Pops the new note about the running metamethod's key. The notes are in the call's arena, so that they do not count
- * toward the script's memory. */
-static void write_note(lua_State *lua, enum note kind) {
-    struct gs_scripts *room = gs_room_of(lua);
-    room->code = gs_script_may_warn(lua) ? room->context->call->arena : NULL;
-    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes[kind]);
-    lua_pushvalue(lua, TABLE);
-    if (lua_rawget(lua, -2) == LUA_TNIL) {
-        lua_pushvalue(lua, TABLE);
-        lua_newtable(lua);
-        lua_copy(lua, -1, -3);
-        lua_rawset(lua, -4);
-    }
-    lua_pushvalue(lua, KEY);
-    lua_pushvalue(lua, -4);
-    lua_rawset(lua, -3);
-    lua_pop(lua, 3);
-    room->code = NULL;
-}
-
-/* Pushes the note about the running metamethod's key, and deletes it. Returns false if there is none. */
-static bool take_note(lua_State *lua, enum note kind) {
-    if (push_note(lua, kind, KEY) == LUA_TNIL) {
-        return false;
-    }
-    lua_pushlightuserdata(lua, (void *)notes);
-    write_note(lua, kind);
-    return true;
-}
-
-/* The member of the running metamethod's key is missing. Warns if that key has updated it. */
-static void check_update(lua_State *lua) {
-    if (gs_script_may_warn(lua) && take_note(lua, UPDATED) && lua_touserdata(lua, -1) != NULL) {
-        gs_script_warn_at(lua, *(const struct gs_script_site *)lua_touserdata(lua, -1),
-                          "this updates the key's other form, which is removed later: to convert "
-                          "keys, remove first, or fill a new table");
-    }
-}
-
 static int own_index(lua_State *lua) {
     const int type = lua_type(lua, KEY);
     const unsigned traits = read_traits(lua);
-    if ((traits & HAS_HELD) != 0 && take_note(lua, HELD)) {
-        lua_pushvalue(lua, KEY);
-        lua_pushvalue(lua, -2);
-        lua_rawset(lua, TABLE);
-        return 1;
-    }
-    if (((type == LUA_TSTRING ? traits_of_key(lua, KEY, type) : traits) & HAS_DIGITS) == 0 || is_position(lua)) {
+    if (((type == LUA_TSTRING ? traits_of_key(lua, KEY, type) : traits) & HAS_DIGITS) == 0) {
         return 0;
     }
-    if (!has_other_key(lua)) {
-        if (take_note(lua, FOUND)) {
-            check_update(lua);
-        }
+    const enum note note = read_note(lua, TABLE, KEY);
+    if (note < VACATED && is_position(lua)) {
         return 0;
     }
-    if (push_note(lua, FOUND, KEY) == LUA_TNIL) {
-        if (!accepts_other_key(lua, traits)) {
-            return 0;
-        }
-        lua_pushboolean(lua, true);
-        write_note(lua, FOUND);
+    const bool is_found = has_other_key(lua, TABLE, KEY) && (note != UNKNOWN || accepts_other_key(lua, traits));
+    if (is_found != (note != UNKNOWN)) {
+        write_note(lua, TABLE, KEY, is_found ? FOUND : UNKNOWN);
     }
-    lua_pop(lua, 1);
-    return 1;
+    return is_found;
 }
 
-/* If the assignment goes to the member that has_other_key has pushed, replaces the arguments, and returns true. */
-static bool redirect(lua_State *lua, unsigned traits) {
+/* Stores the running metamethod's value. Lua rebuilds a nearly full table at the same size for each key that replaces
+ * another, and a run frees no memory. Temporary members therefore make such a table grow. */
+static void store_with_room(lua_State *lua) {
+    struct gs_scripts *room = use_arena(lua);
+    const size_t before = room->allocations;
+    const int kilobytes = lua_gc(lua, LUA_GCCOUNT), bytes = lua_gc(lua, LUA_GCCOUNTB);
+    lua_pushvalue(lua, KEY);
+    lua_pushvalue(lua, VALUE);
+    lua_rawset(lua, TABLE);
+    const size_t after = room->allocations;
+    const bool is_crowded =
+        after != before && lua_gc(lua, LUA_GCCOUNT) == kilobytes && lua_gc(lua, LUA_GCCOUNTB) == bytes;
+    const uint8_t *filler = room->block;
+    while (is_crowded && room->allocations == after) {
+        lua_pushboolean(lua, true);
+        lua_rawsetp(lua, TABLE, filler++);
+    }
+    while (filler > room->block) {
+        lua_pushnil(lua);
+        lua_rawsetp(lua, TABLE, --filler);
+    }
+    room->code = NULL;
+}
+
+/* If the assignment concerns the member that has_other_key has pushed, applies it, and returns true. */
+static bool assign_other(lua_State *lua, unsigned traits) {
     const int other = lua_gettop(lua) - 1;
     const bool removes = lua_isnil(lua, VALUE);
-    const bool is_same = lua_rawequal(lua, -1, VALUE);
-    if (push_note(lua, FOUND, KEY) == LUA_TNIL ? !removes || !accepts_other_key(lua, traits)
-                                               : is_same && gs_fills_is_copy(lua)) {
+    const enum note note = read_note(lua, TABLE, KEY);
+    if ((note < VACATED && is_position(lua)) || (note == UNKNOWN && (!removes || !accepts_other_key(lua, traits))) ||
+        (note == FOUND && lua_rawequal(lua, -1, VALUE) && gs_fills_is_copy(lua))) {
         return false;
     }
-    struct gs_script_site site;
-    if (removes) {
-        (void)take_note(lua, UPDATED);
-    } else if (push_note(lua, UPDATED, KEY) == LUA_TNIL && gs_script_locate(lua, &site)) {
-        if (gs_script_may_warn(lua)) {
-            lua_pushlightuserdata(lua, gs_arena_copy(gs_room_of(lua)->context->call->arena, &site, sizeof site));
-        } else { /* Every call reports a loss in top-level code. */
-            *(struct gs_script_site *)lua_newuserdatauv(lua, sizeof site, 0) = site;
-        }
-        write_note(lua, UPDATED);
-    }
-    lua_copy(lua, other, KEY);
+    write_note(lua, TABLE, KEY, UNKNOWN);
     if (!removes) {
-        lua_settop(lua, VALUE);
-        write_note(lua, HELD);
-        lua_pushnil(lua);
-        set_traits(lua, TABLE, traits | HAS_HELD);
-    } else {
-        (void)take_note(lua, HELD);
+        write_note(lua, TABLE, other, note == ORIGINAL ? VACATED : ORIGINAL);
+        set_traits(lua, TABLE, traits | HAS_MOVES | HAS_DIGITS);
+        store_with_room(lua);
+    } else if (note >= VACATED && !is_position(lua)) { /* This completes a conversion. */
+        warn_of_confusion(lua, traits | (lua_isinteger(lua, other) ? IS_OUTDATED : is_top_level(lua) ? 0U : HAS_NAMES));
+        return true;
     }
+    lua_pushvalue(lua, other);
+    lua_pushnil(lua);
+    lua_rawset(lua, TABLE);
     return true;
-}
-
-/* Assigns to the held member whose value is on top of the stack. A removal moves it to its key's other form. */
-static void assign_held(lua_State *lua, unsigned traits) {
-    if (lua_isnil(lua, VALUE) && !has_other_key(lua)) {
-        lua_copy(lua, VALUE + 1, VALUE);
-        lua_copy(lua, -2, KEY);
-        (void)take_note(lua, UPDATED);
-        warn_of_confusion(lua, traits | traits_of_insertion(lua, lua_type(lua, KEY)) |
-                                   (lua_isinteger(lua, KEY) ? IS_OUTDATED : 0U));
-    }
-}
-
-/* Lua calls no metamethod when it removes a member, so a loss can only be found afterward. */
-void gs_keys_check_updates(lua_State *lua) {
-    enum { ALL = 3, OWNER, KEYS, EACH };
-    lua_settop(lua, KEY);
-    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, &notes[UPDATED]);
-    for (lua_pushnil(lua); lua_next(lua, ALL) != 0; lua_settop(lua, OWNER)) {
-        lua_copy(lua, OWNER, TABLE);
-        gs_keys_release(lua, TABLE);
-        for (lua_pushnil(lua); lua_next(lua, KEYS) != 0; lua_settop(lua, EACH)) {
-            lua_copy(lua, EACH, KEY);
-            if (!has_other_key(lua)) {
-                check_update(lua);
-            }
-        }
-    }
 }
 
 static int own_insert(lua_State *lua) {
     const int type = lua_type(lua, KEY);
     const unsigned old = read_traits(lua);
     const unsigned traits = old | traits_of_insertion(lua, type);
-    const bool is_held = (old & HAS_HELD) != 0 && take_note(lua, HELD);
-    const bool has_other = !is_held && (traits & HAS_DIGITS) != 0 && has_other_key(lua);
-    if (is_held) {
-        assign_held(lua, old);
-    } else if (!(has_other && !is_position(lua) && redirect(lua, old)) && !lua_isnil(lua, VALUE)) {
+    const bool has_other = (traits & HAS_DIGITS) != 0 && has_other_key(lua, TABLE, KEY);
+    if (has_other && assign_other(lua, old)) {
+        return 0;
+    }
+    if (!lua_isnil(lua, VALUE)) {
         if (type == LUA_TNUMBER && lua_tointeger(lua, KEY) == 1 && lua_isinteger(lua, KEY) &&
             gs_fills_classify(lua) == GS_FILL_ID) {
             gs_fills_doubt(lua, TABLE);
@@ -353,8 +354,14 @@ static int own_insert(lua_State *lua) {
         } else if (traits != old) {
             set_traits(lua, TABLE, traits);
         }
+        if ((old & HAS_MOVES) != 0 && push_other_key(lua, KEY)) { /* The notes were about an earlier member. */
+            write_note(lua, TABLE, KEY, UNKNOWN);
+            write_note(lua, TABLE, lua_gettop(lua), UNKNOWN);
+            store_with_room(lua);
+            return 0;
+        }
     }
-    if ((traits & (HAS_DIGITS | HAS_HELD)) != 0) { /* Otherwise nothing was pushed. */
+    if ((traits & HAS_DIGITS) != 0) { /* Otherwise nothing was pushed. */
         lua_settop(lua, VALUE);
     }
     lua_rawset(lua, TABLE);
@@ -362,10 +369,8 @@ static int own_insert(lua_State *lua) {
 }
 
 void gs_keys_open_own(lua_State *lua) {
-    for (int kind = 0; kind < NOTES; kind++) {
-        lua_newtable(lua);
-        lua_rawsetp(lua, LUA_REGISTRYINDEX, &notes[kind]);
-    }
+    lua_newtable(lua);
+    lua_rawsetp(lua, LUA_REGISTRYINDEX, &notes);
     /* Most runs need these metatables, so they belong in the image. They also make the registry grow now, and not
      * at the first ctx.read of every run. */
     lua_newtable(lua);

@@ -38,14 +38,14 @@ static inline bool is_called_by_built_in(lua_State *lua) {
 }
 
 /* Pushes the other form of the key: "7" for 7, and 7 for "7". Returns false if it has none. */
-static inline bool push_other_key(lua_State *lua) {
+static inline bool push_other_key(lua_State *lua, int key) {
     int64_t integer = 0;
-    if (lua_type(lua, KEY) == LUA_TSTRING && read_digits(lua, KEY, &integer)) {
+    if (lua_type(lua, key) == LUA_TSTRING && read_digits(lua, key, &integer)) {
         lua_pushinteger(lua, integer);
         return true;
     }
-    lua_pushvalue(lua, KEY);
-    return lua_type(lua, KEY) == LUA_TNUMBER && gs_keys_name(lua, lua_gettop(lua)).bytes != NULL;
+    lua_pushvalue(lua, key);
+    return lua_type(lua, key) == LUA_TNUMBER && gs_keys_name(lua, lua_gettop(lua)).bytes != NULL;
 }
 
 #endif

@@ -98,7 +98,6 @@ static int compare_keys(const void *left, const void *right) {
 
 uint32_t gs_tables_count(lua_State *lua, int index) {
     uint32_t count = 0;
-    gs_keys_release(lua, index);
     for (lua_pushnil(lua); lua_next(lua, index) != 0; lua_pop(lua, 1)) {
         count++;
     }
@@ -110,12 +109,7 @@ static int step(lua_State *lua) {
     while (keys->next < keys->count) {
         push_key(lua, &keys->key[keys->next++]);
         lua_pushvalue(lua, -1);
-        if (lua_rawget(lua, lua_upvalueindex(1)) != LUA_TNIL) {
-            return 2;
-        }
-        gs_keys_release(lua, lua_upvalueindex(1));
-        lua_copy(lua, -2, -1);
-        if (lua_rawget(lua, lua_upvalueindex(1)) != LUA_TNIL) {
+        if (lua_rawget(lua, lua_upvalueindex(1)) != LUA_TNIL || gs_keys_follow(lua, lua_upvalueindex(1))) {
             return 2;
         }
         lua_pop(lua, 2); /* taken away since the loop began */
@@ -126,6 +120,7 @@ static int step(lua_State *lua) {
 
 int gs_tables_pairs(lua_State *lua) {
     lua_settop(lua, 1);
+    gs_keys_begin_loop(lua, 1);
     uint32_t count = gs_tables_count(lua, 1);
     gs_room_spend(lua, (size_t)count * SORT_STEPS);
     struct keys *keys = lua_newuserdatauv(lua, sizeof *keys + count * sizeof *keys->key, 0);
@@ -141,7 +136,6 @@ int gs_tables_pairs(lua_State *lua) {
 
 int gs_tables_next(lua_State *lua) {
     lua_settop(lua, 2);
-    gs_keys_release(lua, 1);
     bool from_start = lua_isnil(lua, 2);
     struct key from = from_start ? (struct key){0} : read_key(lua, 2);
     struct key best = {0};

@@ -331,12 +331,12 @@ static struct key_counts push_pairs(const struct encoder *encoder, int index, bo
     return counts;
 }
 
-/* A table is charged each time that it occurs, so the step limit bounds the expansion of shared tables. */
-static void encode_table(struct encoder *encoder, int index) {
+/* A table is charged each time that it occurs, so the step limit bounds the expansion of shared tables.
+ * `index` has the members of the script's table at `source`, with their original keys. */
+static void encode_table(struct encoder *encoder, int source, int index) {
     lua_State *lua = encoder->lua;
-    enter_table(encoder, index);
+    enter_table(encoder, source);
     luaL_checkstack(lua, 2 * SMALL_MAP + STACK_SLOTS, NULL);
-    gs_keys_release(lua, index);
     const enum gs_mark mark = gs_keys_read_mark(lua, index);
     const bool may_be_map = mark != GS_MARK_NONE && mark != GS_MARK_LIST;
     const int base = lua_gettop(lua);
@@ -362,7 +362,7 @@ static void encode_table(struct encoder *encoder, int index) {
         encode_map(encoder, count, true);
     } else if (counts.names == 0) {
         const struct gs_script_site *doubt =
-            mark != GS_MARK_LIST && counts.is_sequence ? gs_fills_find_doubt(lua, index) : NULL;
+            mark != GS_MARK_LIST && counts.is_sequence ? gs_fills_find_doubt(lua, source) : NULL;
         if (doubt != NULL && (encoder->type.length == 0 || is_undeclared(encoder))) {
             gs_script_warn_at(lua, *doubt,
                               "this table may be meant as a map, but has the keys 1 to n and becomes a list: pass it "
@@ -397,9 +397,14 @@ static void encode(struct encoder *encoder, int index) {
         gs_write_str(encoder->out, text.bytes, text.length);
         return;
     }
-    case LUA_TTABLE:
-        encode_table(encoder, index);
+    case LUA_TTABLE: {
+        const int members = gs_keys_restore(lua, index);
+        encode_table(encoder, index, members);
+        if (members != index) {
+            lua_remove(lua, members);
+        }
         return;
+    }
     case LUA_TUSERDATA:
         encode_proxy(encoder, index);
         return;
@@ -519,6 +524,7 @@ static void copy(lua_State *lua, int index, uint32_t depth) {
         copy(lua, lua_gettop(lua) - 1, depth + 1);
         lua_rawset(lua, -5);
     }
+    gs_keys_inherit(lua, lua_gettop(lua), index);
 }
 
 static int table_copy(lua_State *lua) {
@@ -539,7 +545,9 @@ static int mark_table(lua_State *lua, const char *function, enum gs_mark mark) {
     } else if (!lua_istable(lua, 1)) {
         gs_room_fail(lua, "%s requires a table, not %s", function, gs_room_type(lua, 1));
     }
-    gs_keys_release(lua, lua_gettop(lua));
+    if (mark == GS_MARK_LIST) {
+        gs_keys_restore_positions(lua, lua_gettop(lua));
+    }
     if (mark != GS_MARK_MAP || gs_keys_read_mark(lua, -1) != GS_MARK_NUMBERED) {
         gs_keys_mark(lua, -1, mark);
     }

@@ -14,60 +14,65 @@ end
 
 local models = setmetatable({}, {__mode = "k"})
 
--- Returns the key of the member that a lookup finds, or else `key`.
+-- Returns the key of the member that a lookup finds, or else `key`. `links` tells why a key stands for its other form.
 local function find(model, key)
   local members, other = model.members, other_form(key)
-  local is_list_with_names = members[1] ~= nil and model.has_names and not model.is_catalog and not model.is_map
-  local is_same_key = model.found[key] == other or not is_list_with_names
+  local is_list = members[1] ~= nil and model.links["1"] ~= "original" and not model.is_catalog and not model.is_map
+  local is_same_key = model.links[key] or not (is_list and model.has_names)
   return members[key] == nil and members[other] ~= nil and is_same_key and other or key
 end
 
+local function is_vacated(model, key) return model.links[key] == "vacated" or model.links[key] == "original" end
+
 local function put(model, key, value)
-  model.has_names = model.has_names or type(key) == "string" and value ~= nil and model.members[key] == nil
-  model.members[key], model.may_move[key] = value, nil
+  if value ~= nil and model.members[key] == nil then
+    model.has_names = model.has_names or type(key) == "string"
+    if model.has_moves then model.links[key], model.links[other_form(key) or key] = nil, nil end
+  end
+  model.members[key] = value
 end
 
-local function whole(t)
-  models[t].may_move = {}
-  return models[t].members
-end
+local function whole(t) return models[t].members end
 
 local rule = {}
 
 function rule.__index(t, key)
   local model = models[t]
   local found = find(model, key)
-  if model.members[key] == nil then model.found[key] = found end
-  model.may_move[key] = nil
+  if model.members[key] == nil then model.links[key] = found ~= key and (model.links[key] or "found") or nil end
   return model.members[found]
 end
 
 function rule.__newindex(t, key, value)
   local model = models[t]
-  local found = model.found[key]
-  if model.members[key] ~= nil or model.members[found] == nil then
-    found = (value == nil or model.is_map) and find(model, key) or key
+  local found, link = find(model, key), model.links[key]
+  if model.is_map then return put(model, found, value) end
+  if found == key or value ~= nil and not link then return put(model, key, value) end
+  if value ~= nil then
+    model.members[found], model.members[key], model.has_moves = nil, value, true
+    model.links[found] = link == "original" and "vacated" or "original"
+  elseif is_vacated(model, key) then
+    model.has_names = model.has_names or type(found) == "string"
+  else
+    model.members[found] = nil
   end
-  local old, other = model.members[found], other_form(key)
-  if value == nil and model.may_move[key] and model.members[other] == nil then put(model, other, old) end
-  put(model, found, value)
-  model.may_move[found] = found ~= key and value ~= nil and not model.is_map
+  model.links[key] = nil
 end
 
--- The functions for lists use no other form of a key.
-local function positions(model)
+-- The functions for lists use the other form of a key only for a vacated position.
+local function positions(t)
+  local model = models[t]
   return setmetatable({}, {
-    __index = function(_, key)
-      model.may_move[key] = nil
-      return model.members[key]
+    __index = function(_, key) return (is_vacated(model, key) and t or model.members)[key] end,
+    __newindex = function(_, key, value)
+      if is_vacated(model, key) then t[key] = value else put(model, key, value) end
     end,
-    __newindex = function(_, key, value) put(model, key, value) end,
   })
 end
 
 local function new_model(members, kind)
   local t = setmetatable({}, rule)
-  models[t] = {members = {}, found = {}, may_move = {},
+  models[t] = {members = {}, links = {}, has_moves = kind.has_moves,
     is_map = kind.is_map, is_catalog = kind.is_catalog, has_names = kind.has_names}
   for key, value in pairs(members) do
     models[t].members[key] = value
@@ -76,12 +81,20 @@ local function new_model(members, kind)
   return t
 end
 
+local function copy_model(t)
+  local copy = new_model(whole(t), models[t])
+  for key, link in pairs(models[t].links) do
+    if link ~= "found" and whole(t)[other_form(key)] ~= nil then models[copy].links[key] = link end
+  end
+  return copy
+end
+
 local MODEL = {
   new = new_model,
   pairs = function(t) return pairs(whole(t)) end,
   next = function(t, key) return next(whole(t), key) end,
-  copy = function(t) return new_model(whole(t), models[t]) end,
-  positions = function(t) return models[t].is_map and t or positions(models[t]) end,
+  copy = copy_model,
+  positions = function(t) return models[t].is_map and t or positions(t) end,
 }
 
 -- The programs
@@ -105,6 +118,7 @@ local FORMS = {
   "t[A] = (t[A] or 0) - V if (t[A] or 0) <= 0 then t[A] = nil end", "list(pairs(t))", "list(next, t)",
   "list(ipairs(positions(t)))", "say(table.unpack(positions(t), I, I))", "table.move({V}, 1, 1, I, positions(t))",
   "t[A] = V assert(t[A] == V)", "t.name = V t = copy(t)", "t, u = u, t",
+  "for k in pairs(t) do if k == A then t[k] = nil end end", "for k in pairs(t) do t[k] = nil end",
 }
 local KINDS = {
   {source = "MEMBERS"},
@@ -160,9 +174,29 @@ local CONVERSIONS = {
   "for _, k in ipairs(keys) do local v = t[k] t[k], t[convert(k)] = nil, VALUE say(t[convert(k)]) end",
   "for _, k in ipairs(keys) do local v = t[k] t[convert(k)] = VALUE say(t[convert(k)]) t[k] = nil end",
 }
+for _, second_pass in ipairs({
+  "for _, k in ipairs(keys) do if t[k] then t[k] = nil end end",
+  "say(#t) for i = 1, #t do say(t[i] > 0) end for _, k in ipairs(keys) do t[k] = nil end",
+  "for i in ipairs(t) do say(i) end for _, k in ipairs(keys) do t[k] = nil end",
+  "for k in pairs(t) do if is_old(k) then t[k] = nil end end",
+  "for k in pairs(t) do if math.type(k) == math.type(convert == tostring and 0) then t[k] = nil end end",
+  "for k in pairs(t) do if k ~= convert(k) then t[k] = nil end end",
+  "for k in next, t do if is_old(k) then t[k] = nil end end",
+  "for k in pairs(copy(t)) do if is_old(k) then t[k] = nil end end",
+  "local old = {} for k in pairs(t) do old[#old + 1] = is_old(k) and k or nil end " ..
+    "for i = 1, #old do t[old[i]] = nil end",
+  "for k in pairs(t) do t[k] = nil end",
+  "for k in pairs(t) do held = type(k) t[k] = nil end",
+  "for _ in pairs(t) do held = next(t) end for _, k in ipairs(keys) do t[k] = nil end",
+  "for k, v in pairs(t) do if k == convert(keys[1]) then say(v) end end t = {}",
+  "while next(t) do t[next(t)] = nil end",
+}) do
+  table.insert(CONVERSIONS, "for _, k in ipairs(keys) do local v = t[k] set(t, convert(k), VALUE) end\n" .. second_pass)
+end
 local SETUP = [[
 local function set(t, k, v) t[k] = v end
 local function copy(t) local u = {} for k, v in pairs(t) do u[k] = v end return u end
+local function is_old(k) return type(k) ~= type(convert(0)) end
 local t = {}
 for i, k in ipairs(keys) do t[k] = i held = t[convert(k)] end
 ]]

@@ -356,14 +356,29 @@ static void an_assignment_updates_the_member_that_was_found(void **state) {
     expect_warning("local t = {[7] = 2} t['7'] = t['7'] or t[7]\nt[7] = nil assert(next(t) == '7')", "two keys");
     expect_warning("local t = {[7] = 2} t[7], t['7'] = nil, t['7'] assert(next(t) == '7')", "two keys");
     expect_warning("local t = {[7] = 2} t['7'] = t['7'] + 1 t[7] = nil assert(t['7'] == 3)", "two keys");
-    expect_warning("local t = {[7] = 2} t['7'] = t['7'] + 1 for k in pairs(t) do t[k] = nil end", "remove first");
+    expect("local t = {[7] = 2} t['7'] = t['7'] + 1 for k in pairs(t) do t[k] = nil end return t[7]", "null");
     expect_warning("local t = {[7] = 2} for k, v in pairs(t) do local s = k .. '' t[s] = t[s] or v end\n"
                    "for k in pairs(t) do t[k] = k ~= 7 or nil end assert(t['7'])",
                    "two keys");
     expect_warning("local t = {[7] = 2} local v = t['7'] do t['7'] = v end t[7] = nil assert(t['7'] == 2)", "two keys");
     expect_warning(
-        "local t = {[7] = 2} local v = t['7']\nt['7'] = v - 2 if t[7] == 0 then t[7] = nil end assert(not t['7'])",
-        "remove first");
+        "local t = {[7] = 2} local v = t['7']\nt['7'] = v - 2 if t[7] == 0 then t[7] = nil end assert(t['7'] == 0)",
+        "two keys");
+    expect("local t = {[7] = 2} t['7'] = t['7'] + 1 t[7] = t[7] - 3 t[7] = nil return next(t)", "null");
+    expect("local t, paid = {[7] = 2}, 0 t['7'] = t['7'] + 1\n"
+           "while next(t) do local k, v = next(t) paid, t[k] = paid + v, nil end return paid",
+           "3");
+    expect("local t = {['1'] = 2} t[1] = t[1] + 1 return {t, table.copy(t)}", "[{\"1\":3},{\"1\":3}]");
+    expect("local t = {2} t['1'] = t['1'] + 1 return {t, table.copy(t)}", "[[3],[3]]");
+    expect("local t = {2} t['1'] = t['1'] + 1 for k in pairs(t) do if type(k) == 'number' then t[k] = nil end end "
+           "return t",
+           "{\"1\":3}");
+    expect("local t = {['1'] = 2} t[1] = t[1] + 1 for k in pairs(t) do if k ~= tonumber(k) then t[k] = nil end end "
+           "return t",
+           "[3]");
+    expect("local t = {['1'] = 5, ['3'] = 7, ['5'] = 9} for i = 1, 4 do t[i] = t[i] or 0 end "
+           "return {#t, table.concat(t, ','), table.concat(table.copy(t), ',')}",
+           "[4,\"5,0,7,0\",\"5,0,7,0\"]");
     expect("local t = {['7'] = 2, ['8'] = 0} t[7] = t[7] + t[8] t[8] = nil return t", "{\"7\":2}");
     expect_warning("local t = {[7] = 2} assert(t['7']) for k, v in pairs(t) do local s = k .. '' t[s] = v end\n"
                    "t[7] = nil assert(next(t) == '7')",
@@ -382,7 +397,7 @@ static void an_assignment_updates_the_member_that_was_found(void **state) {
 
 #define WITH_BUMP "local t = {5, 6} local function bump() local v = t['2']\nt['2'] = v + 1 end "
 
-static void every_use_of_a_table_sees_a_held_member(void **state) {
+static void every_use_of_a_table_sees_a_moved_member(void **state) {
     (void)state;
     expect(WITH_BUMP "bump() return {t}", "[[5,7]]");
     expect(WITH_BUMP "bump() return #t", "2");
@@ -392,7 +407,9 @@ static void every_use_of_a_table_sees_a_held_member(void **state) {
     expect(WITH_BUMP "local sum = 0 for _, v in pairs(t) do bump() sum = sum + v end return sum", "12");
     expect(WITH_BUMP "for _ = 1, 3000 do bump() assert(#t == 2) end return t[2]", "3006");
     assert_string_equal(run(WITH_BUMP "bump() function run() bump() return t end", "{}"), "[5,8]");
-    assert_non_null(strstr(run(WITH_BUMP "bump() table.remove(t) function run() end", "{}"), "remove first"));
+    assert_string_equal(run(WITH_BUMP "bump() table.remove(t) function run() return t end", "{}"), "[5]");
+    expect(WITH_BUMP "bump() return json.list(t)", "[5,7]");
+    expect_error(WITH_BUMP "bump() t[1] = t return t", "contains itself");
 }
 
 static void lookups_of_the_other_form_take_no_memory(void **state) {
@@ -400,6 +417,12 @@ static void lookups_of_the_other_form_take_no_memory(void **state) {
     expect("local t, s = {}, ('x'):rep(990) for i = 1, 3000 do t[i .. '000'] = 1 t[i * 1000] = t[i * 1000] end "
            "for i = 1, 1500 do local u = s .. i end",
            "null");
+    /* The table is nearly full, and top-level code has only the script's memory. */
+    assert_string_equal(run("local t = {} for i = 1, 1023 do t[i .. '000'] = 1 end "
+                            "for i = 1, 1023 do t[i * 1000] = t[i * 1000] + 1 end function run() return t[7000] end",
+                            "{}"),
+                        "2");
+    expect("local t = {['1'] = 1} t[1] = t[1] + 1 for i = 2, 99 do t[i] = i end return t[1] + #t", "101");
 }
 
 static void marking_a_table_costs_no_steps(void **state) {
@@ -805,7 +828,7 @@ int main(void) {
         cmocka_unit_test(a_key_finds_its_other_form_in_any_table),
         cmocka_unit_test(both_forms_of_a_key_get_a_warning),
         cmocka_unit_test(an_assignment_updates_the_member_that_was_found),
-        cmocka_unit_test(every_use_of_a_table_sees_a_held_member),
+        cmocka_unit_test(every_use_of_a_table_sees_a_moved_member),
         cmocka_unit_test(lookups_of_the_other_form_take_no_memory),
         cmocka_unit_test(marking_a_table_costs_no_steps),
         cmocka_unit_test(paths_that_can_lose_their_last_name_are_found),
