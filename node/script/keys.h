@@ -56,7 +56,8 @@ int gs_keys_restore(lua_State *lua, int table);
 void gs_keys_restore_positions(lua_State *lua, int table);
 /* Gives a copy the vacated keys of its source. */
 void gs_keys_inherit(lua_State *lua, int copy, int source);
-/* A loop that removes one form of all keys does not visit the vacated ones. Makes the current forms its originals. */
+/* A loop does not visit vacated keys. If it removes one form of all keys, the current forms become the originals.
+ * Another loop gets a warning if it may depend on the forms. */
 void gs_keys_begin_loop(lua_State *lua, int table);
 
 /* Returns the name for the key at `index`, and replaces a whole number there with that string. The bytes are NULL for a

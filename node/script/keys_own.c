@@ -154,15 +154,21 @@ int gs_keys_restore(lua_State *lua, int table) {
     }
     luaL_checkstack(lua, LUA_MINSTACK, NULL);
     const int copy = lua_gettop(lua) + 1;
-    bool has_originals = false, has_integers = false, is_list = true;
+    bool has_originals = false, has_integers = false, has_others = false, is_list = true;
     lua_Integer count = 0;
     for (lua_pushnil(lua); lua_next(lua, table) != 0; lua_settop(lua, copy)) {
         has_integers |= lua_isinteger(lua, copy);
+        has_others |= !lua_isinteger(lua, copy);
         has_originals |= push_former_key(lua, table, copy) == ORIGINAL;
         is_list = is_list && has_position(lua, table, ++count);
     }
     if (!has_originals || (!has_integers && !is_list)) { /* Only strings make a map of scattered numbers. */
         return table;
+    }
+    const struct gs_script_site *doubt = is_list && !has_others ? gs_fills_find_doubt(lua, table) : NULL;
+    if (doubt != NULL) {
+        gs_script_warn_at(lua, *doubt,
+                          "this table has the keys 1 to n, but began with strings: pass it to json.map or json.list");
     }
     lua_newtable(lua);
     set_traits(lua, copy, read_metatable(lua, table, TRAITS_ELEMENT));
@@ -182,29 +188,46 @@ void gs_keys_restore_positions(lua_State *lua, int table) {
     lua_settop(lua, top);
 }
 
-/* Copies the notes about the vacated keys of `source`, but none greater than `limit`. */
-static void copy_notes(lua_State *lua, int target, int source, enum note limit) {
+void gs_keys_inherit(lua_State *lua, int copy, int source) {
+    if (!has_moves(lua, source)) {
+        return;
+    }
     luaL_checkstack(lua, LUA_MINSTACK, NULL);
     const int key = lua_gettop(lua) + 1;
     for (lua_pushnil(lua); lua_next(lua, source) != 0; lua_settop(lua, key)) {
         const enum note note = push_former_key(lua, source, key);
         if (note >= VACATED) {
-            write_note(lua, target, key + 2, note < limit ? note : limit);
-            set_traits(lua, target, read_metatable(lua, source, TRAITS_ELEMENT));
+            write_note(lua, copy, key + 2, note);
+            set_traits(lua, copy, read_metatable(lua, source, TRAITS_ELEMENT));
         }
     }
 }
 
-void gs_keys_inherit(lua_State *lua, int copy, int source) {
-    if (has_moves(lua, source)) {
-        copy_notes(lua, copy, source, ORIGINAL);
-    }
-}
-
 void gs_keys_begin_loop(lua_State *lua, int table) {
-    if (has_moves(lua, table) && gs_fills_removes_form(lua)) {
-        copy_notes(lua, table, table, VACATED);
+    if (!has_moves(lua, table)) {
+        return;
     }
+    const bool converts = gs_fills_removes_form(lua);
+    /* With the position 1, the forms decide whether a copy of the members is a list. */
+    if (!converts && gs_fills_is_harmless(lua, GS_USE_KEYS) && !has_position(lua, table, 1)) {
+        return;
+    }
+    const int key = lua_gettop(lua) + 1;
+    for (lua_pushnil(lua); lua_next(lua, table) != 0; lua_settop(lua, key)) {
+        if (push_former_key(lua, table, key) != ORIGINAL) {
+            continue;
+        }
+        if (!converts) {
+            const char *digits = lua_tostring(lua, -1);
+            gs_script_warn(
+                lua,
+                "this loop gets %s or \"%s\", whichever was assigned last: to keep a key's form, start with json.map()",
+                digits, digits);
+            break;
+        }
+        write_note(lua, table, key + 2, VACATED);
+    }
+    lua_settop(lua, key - 1);
 }
 
 /* `type` is that of the key at `index`. */
@@ -325,6 +348,9 @@ static bool assign_other(lua_State *lua, unsigned traits) {
     if (!removes) {
         write_note(lua, TABLE, other, note == ORIGINAL ? VACATED : ORIGINAL);
         set_traits(lua, TABLE, traits | HAS_MOVES | HAS_DIGITS);
+        if (note == FOUND && lua_isinteger(lua, KEY) && lua_tointeger(lua, KEY) == 1) {
+            gs_fills_doubt(lua, TABLE);
+        }
         store_with_room(lua);
     } else if (note >= VACATED && !is_position(lua)) { /* This completes a conversion. */
         warn_of_confusion(lua, traits | (lua_isinteger(lua, other) ? IS_OUTDATED : is_top_level(lua) ? 0U : HAS_NAMES));

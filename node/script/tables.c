@@ -135,6 +135,9 @@ int gs_tables_pairs(lua_State *lua) {
 }
 
 int gs_tables_next(lua_State *lua) {
+    if (lua_isnil(lua, 2)) { /* A loop passes nil, and a test for an empty table passes nothing. */
+        gs_keys_begin_loop(lua, 1);
+    }
     lua_settop(lua, 2);
     bool from_start = lua_isnil(lua, 2);
     struct key from = from_start ? (struct key){0} : read_key(lua, 2);

@@ -368,14 +368,20 @@ static void an_assignment_updates_the_member_that_was_found(void **state) {
     expect("local t, paid = {[7] = 2}, 0 t['7'] = t['7'] + 1\n"
            "while next(t) do local k, v = next(t) paid, t[k] = paid + v, nil end return paid",
            "3");
-    expect("local t = {['1'] = 2} t[1] = t[1] + 1 return {t, table.copy(t)}", "[{\"1\":3},{\"1\":3}]");
+    expect("local t = {['1'] = 2} t[1] = t[1] + 1 return {t, table.copy(t)}",
+           "[{\"1\":3},{\"1\":3}]; warning: line 1: this table has the keys 1 to n, but began with strings: pass it to "
+           "json.map or json.list");
+    expect_warning("local t, u = {['1'] = 2}, {} t[1] = t[1] + 1 for k, v in pairs(t) do u[k] = v end",
+                   "assigned last");
+    expect_warning("local t = {['7'] = 2} t[7] = t[7] or 0 for k in next, t do assert(k == 7) end", "assigned last");
     expect("local t = {2} t['1'] = t['1'] + 1 return {t, table.copy(t)}", "[[3],[3]]");
     expect("local t = {2} t['1'] = t['1'] + 1 for k in pairs(t) do if type(k) == 'number' then t[k] = nil end end "
            "return t",
            "{\"1\":3}");
     expect("local t = {['1'] = 2} t[1] = t[1] + 1 for k in pairs(t) do if k ~= tonumber(k) then t[k] = nil end end "
            "return t",
-           "[3]");
+           "[3]; warning: line 1: this table may be meant as a map, but has the keys 1 to n and becomes a list: pass "
+           "it to json.map or json.list");
     expect("local t = {['1'] = 5, ['3'] = 7, ['5'] = 9} for i = 1, 4 do t[i] = t[i] or 0 end "
            "return {#t, table.concat(t, ','), table.concat(table.copy(t), ',')}",
            "[4,\"5,0,7,0\",\"5,0,7,0\"]");
