@@ -19,10 +19,17 @@ enum gs_fill {
 
 /* Classifies the assignment that has caused the running __newindex. If its line has several, the first kind wins. */
 enum gs_fill gs_fills_classify(lua_State *lua);
-/* True if that line copies a member to another key, as `t[tostring(k)] = t[k]` does. */
-bool gs_fills_is_copy(lua_State *lua);
-/* True if the line that has called `pairs` begins a loop that removes the keys of one type. */
-bool gs_fills_removes_form(lua_State *lua);
+
+/* What a line does with a member that may have both forms of its key (keys.h). */
+enum gs_habit {
+    GS_HABIT_ADDS = 1 << 8,        /* It assigns a sum or a difference to a member. */
+    GS_HABIT_ITERATES = 1 << 9,    /* It begins a loop or calls `next`. The remaining flags describe that. */
+    GS_HABIT_SEES_FORMS = 1 << 10, /* It uses a key in a way that preserves its form. */
+    GS_HABIT_SELECTS = 1 << 11     /* It also chooses among such keys, or lets other code do so in a copy of them. */
+};
+
+/* Returns the habits of the line that has called the running function. An unknown iteration counts as selecting. */
+unsigned gs_fills_read_habits(lua_State *lua);
 
 enum gs_use {
     GS_USE_KEYS = 16,  /* A loop converts its keys, or depends on neither their type nor their order. */

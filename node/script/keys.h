@@ -7,7 +7,11 @@
  *
  * In an own table, the updated member moves to the assigned form, where plain Lua has the new value too. The vacated
  * key still finds it, also as a position, and JSON gets the original form. Removing the vacated key only ends this
- * link, so `t[new] = value; t[old] = nil` converts a key, whatever the script does in between.
+ * link, so `t[new] = value; t[old] = nil` converts a key.
+ *
+ * Release 0.6 kept the old value under the vacated key, and its programs may expect that key from a loop. A loop that
+ * may depend on it therefore splits the member into those two, with a warning. After that, the run moves no further
+ * member. No loop splits a member whose outdated value was the basis of another update in 0.6.
  *
  * A table's mark is a metatable, which a script cannot access. Private to node/script/. */
 #ifndef GS_NODE_SCRIPT_KEYS_H
@@ -47,7 +51,7 @@ bool gs_keys_may_be_list(lua_State *lua, int index, bool is_whole_value);
  * A table whose integer keys have all been replaced with their strings does not count. */
 bool gs_keys_are_confused(lua_State *lua, int index, bool has_integers);
 
-/* The next five functions take absolute indexes, and do nothing for a table in which no member has moved.
+/* The next six functions take absolute indexes, and matter only for a table in which a member has moved.
  * A key and nil are on top of the stack. If the key is vacated, this replaces nil with its member, and returns true. */
 bool gs_keys_follow(lua_State *lua, int table);
 /* Returns the index of a table whose members have their original keys. It may push a copy. */
@@ -56,9 +60,12 @@ int gs_keys_restore(lua_State *lua, int table);
 void gs_keys_restore_positions(lua_State *lua, int table);
 /* Gives a copy the vacated keys of its source. */
 void gs_keys_inherit(lua_State *lua, int copy, int source);
-/* A loop does not visit vacated keys. If it removes one form of all keys, the current forms become the originals.
- * Another loop gets a warning if it may depend on the forms. */
-void gs_keys_begin_loop(lua_State *lua, int table);
+/* Splits the members whose vacated keys the calling loop may need. With `warns`, it also warns if the loop may
+ * depend on the forms of the others. Returns the loop's habits (fills.h), or 0 if no member has moved. */
+unsigned gs_keys_prepare_loop(lua_State *lua, int table, bool warns);
+/* Pushes the key under which that loop visits the member that lua_next has pushed. If the loop cannot tell the forms
+ * apart, this is the integer, which comes first. */
+void gs_keys_push_visit(lua_State *lua, int table, unsigned habits);
 
 /* Returns the name for the key at `index`, and replaces a whole number there with that string. The bytes are NULL for a
  * key that no map can have. They stay valid until the run ends. */

@@ -109,6 +109,7 @@ static void run_chunk(lua_State *lua, struct gs_script_modules *modules, const c
     }
     if (text.length > 0) {
         gs_fills_scan(lua, chunk, text, modules->code);
+        scripts->clock_us = 0; /* The size of the source bounds the scan, which must not use up the script's time. */
     }
     const char *reason = NULL;
     const int line = text.length > 0 ? gs_syntax_find_forbidden(text, true, &reason) : 0;

@@ -34,12 +34,38 @@ end
 
 local function whole(t) return models[t].members end
 
-local rule = {}
+local has_split = false -- in any table of the running program
+
+local function is_unchanged(model, key)
+  local old = model.old[key]
+  return not old.is_summed and old.value == model.members[other_form(key)]
+end
+
+local function unlink(model, key)
+  model.has_names = model.has_names or (type(key) == "string") ~= (model.links[key] == "original")
+  model.links[key] = nil
+end
+
+-- Returns what a loop gets that may need the vacated keys: of all members, or of the unchanged ones.
+local function split(t, splits_all)
+  local model = models[t]
+  for key, old in pairs(model.old) do
+    if is_vacated(model, key) and model.members[other_form(key)] ~= nil and old.value ~= nil and
+      (splits_all or is_unchanged(model, key)) then
+      model.members[key], has_split = old.value, true
+      unlink(model, key)
+    end
+  end
+  return model.members
+end
+
+local rule, is_adding = {}, false
 
 function rule.__index(t, key)
   local model = models[t]
   local found = find(model, key)
   if model.members[key] == nil then model.links[key] = found ~= key and (model.links[key] or "found") or nil end
+  if is_vacated(model, key) then model.old[key].is_read = true end
   return model.members[found]
 end
 
@@ -47,12 +73,15 @@ function rule.__newindex(t, key, value)
   local model = models[t]
   local found, link = find(model, key), model.links[key]
   if model.is_map then return put(model, found, value) end
+  if found ~= key and value ~= nil and link == "found" and has_split then model.links[key], link = nil, nil end
   if found == key or value ~= nil and not link then return put(model, key, value) end
   if value ~= nil then
+    model.old[found] = {value = model.members[found], is_summed = is_adding and value == model.members[found]}
+    if is_vacated(model, key) and model.old[key].is_read and not is_unchanged(model, key) then model.old[found] = {} end
     model.members[found], model.members[key], model.has_moves = nil, value, true
     model.links[found] = link == "original" and "vacated" or "original"
   elseif is_vacated(model, key) then
-    model.has_names = model.has_names or type(found) == "string"
+    unlink(model, key)
   else
     model.members[found] = nil
   end
@@ -72,7 +101,7 @@ end
 
 local function new_model(members, kind)
   local t = setmetatable({}, rule)
-  models[t] = {members = {}, links = {}, has_moves = kind.has_moves,
+  models[t] = {members = {}, links = {}, old = {}, has_moves = kind.has_moves,
     is_map = kind.is_map, is_catalog = kind.is_catalog, has_names = kind.has_names}
   for key, value in pairs(members) do
     models[t].members[key] = value
@@ -86,20 +115,26 @@ local function copy_model(t)
   for key, link in pairs(models[t].links) do
     if link ~= "found" and whole(t)[other_form(key)] ~= nil then models[copy].links[key] = link end
   end
+  for key, old in pairs(models[t].old) do
+    models[copy].old[key] = {value = old.value, is_summed = old.is_summed, is_read = old.is_read}
+  end
   return copy
 end
 
 local MODEL = {
   new = new_model,
-  pairs = function(t) return pairs(whole(t)) end,
-  next = function(t, key) return next(whole(t), key) end,
+  pairs = function(t) return pairs(models[t] and split(t, true) or t) end,
+  next = function(t, key) return next(split(t, false), key) end,
+  adding = function(is_on) is_adding = is_on end,
+  once = whole,
   copy = copy_model,
   positions = function(t) return models[t].is_map and t or positions(t) end,
 }
 
 -- The programs
 
-local PLAIN = "local function positions(t) return t end\n"
+-- The sandbox recognizes sums and kinds of loops by itself. These functions tell only the model about them.
+local PLAIN = "local function positions(t) return t end local adding, once = positions, positions\n"
 local BODY = [[
 local log, held = {}, 0
 local function move(t, a, b) t[a] = t[b] t[b] = nil end
@@ -119,6 +154,7 @@ local FORMS = {
   "list(ipairs(positions(t)))", "say(table.unpack(positions(t), I, I))", "table.move({V}, 1, 1, I, positions(t))",
   "t[A] = V assert(t[A] == V)", "t.name = V t = copy(t)", "t, u = u, t",
   "for k in pairs(t) do if k == A then t[k] = nil end end", "for k in pairs(t) do t[k] = nil end",
+  "held = 0 for _, v in pairs(once(t)) do held = held + v end say(held)",
 }
 local KINDS = {
   {source = "MEMBERS"},
@@ -154,7 +190,7 @@ local function draw_program(kind, mixes)
     local form = pick(FORMS)
     if has_positions or not form:find("positions") then
       local words = {A = pick(keys), B = pick(keys), I = pick(integers), V = math.random(0, 9)}
-      body = body .. "do " .. form:gsub("%u", words) .. " end\n"
+      body = body .. ("adding(%s) do "):format(form:find("[+-] V") ~= nil) .. form:gsub("%u", words) .. " end\n"
     end
   end
   return "{" .. table.concat(members, ", ") .. "}", "{" .. table.concat(json, ",") .. "}",
@@ -210,6 +246,67 @@ for _, conversion in ipairs(CONVERSIONS) do
   end
 end
 
+-- Release 0.6 stored both forms after an assignment, as plain Lua does here. A loop keeps that result if the assignment
+-- has kept the value, or if the loop selects keys or ignores values.
+local LOOPS_OF_KEYS = {
+  "for k in EACH do if type(k) == 'number' then say(k) end end",
+  "for k in EACH do if type(k) == 'string' then say(k) end end",
+  "for k in EACH do if k == 7 then say(1) elseif k == '7' then say(2) end end",
+  "for k in EACH do say(type(k) .. k) break end",
+  "for k in EACH do u[k] = true end",
+  "for k in EACH do if not u[tonumber(k)] then say(tostring(k)) end u[tonumber(k)] = 1 end",
+  "local k = next(t) say(type(k) .. k)",
+  "for k in EACH do u[#u + 1] = k end for _, k in ipairs(u) do t[k] = 2 * t[k] end say(t[new])",
+  "for k in EACH do if k ~= old then u[#u + 1] = k end end for _, k in ipairs(u) do t[k] = nil end say(t[old])",
+  "for k, v in EACH do if v > 0 then say(tonumber(k)) break end end",
+  "for k, v in EACH do u[#u + 1] = v > 0 and {id = k} end for _, row in ipairs(u) do say(row.id == old) end u = {}",
+  "for k, v in EACH do if k == old then say(v > 0) end end",
+}
+local LOOPS_OF_VALUES = {
+  "for k, v in EACH do u[k] = v end",
+  "for k, v in EACH do u[k] = u[k] or 0 u[k] = u[k] + v end say(u[7]) u = {}",
+  "for k, v in EACH do keep_numbers(k, v) end",
+  "for _, v in EACH do say(v) break end",
+  "for k, v in EACH do t[k] = 2 * v end say(t[7]) say(t['7'])",
+  "for k in EACH do if type(k) == 'string' then t[k] = nil end end u = t",
+  "for k in EACH do if type(k) == 'number' then t[k] = nil end end u = t",
+  "t = copy(t)\nfor k, v in EACH do u[k] = v end",
+}
+local function next_in_order(t, after)
+  local function rank(key) return type(key) .. key end
+  local best
+  for key in pairs(t) do
+    if (not after or rank(key) > rank(after)) and (not best or rank(key) < rank(best)) then best = key end
+  end
+  return best, t[best]
+end
+local RELEASED = {next = next_in_order, pairs = function(t) return next_in_order, t end,
+  copy = function(t) return t end}
+local function compare_with_release(loop, keys, value)
+  local body = ([[
+local log, u, old, new = {}, {}, %s
+local function say(value) log[#log + 1] = tostring(value) end
+local function keep_numbers(k, v) if math.type(k) then u[k] = v end end
+local t = {[old] = 2, [9] = 3, ['5'] = 4}
+local found = t[new] or t[old]
+t[new] = %s
+%s
+for k, v in pairs(u) do say(type(k) .. k .. tostring(v)) end
+return table.concat(log, ' ')]]):format(keys, value, loop)
+  local actual = run_in_sandbox("local copy = table.copy function run() " .. body .. " end", "{}", "{}")
+  assert(actual == run_here(body, RELEASED), body .. "\ngives " .. actual)
+end
+for loops, values in pairs({[LOOPS_OF_KEYS] = {"found", "found + 1"}, [LOOPS_OF_VALUES] = {"found"}}) do
+  for _, loop in ipairs(loops) do
+    for _, value in ipairs(values) do
+      for _, each in ipairs({"pairs(t)", "next, t"}) do
+        compare_with_release(loop:gsub("EACH", each), "7, '7'", value)
+        compare_with_release(loop:gsub("EACH", each), "'7', 7", value)
+      end
+    end
+  end
+end
+
 math.randomseed(seed)
 for number = 1, PROGRAMS do
   local kind, mixes = pick(KINDS), number % 4 ~= 0
@@ -217,6 +314,7 @@ for number = 1, PROGRAMS do
   local source = ("local CONSTANT, LIBRARY, copy = %s, require('a'), table.copy\n%sfunction run(ctx, args)\n" ..
     "local t, u = %s, %s\n%send"):format(members, PLAIN, kind.source:gsub("MEMBERS", members), members, body)
   local actual = run_in_sandbox(source, ('{"a":"return %s"}'):format(members), json)
+  has_split = false
   local expected = {model = run_here(("local t, u = new(%s, ...), new(%s, {})\n%s"):format(members, members, body),
     MODEL, kind)}
   if not mixes then

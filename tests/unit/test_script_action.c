@@ -345,6 +345,10 @@ static void both_forms_of_a_key_get_a_warning(void **state) {
     expect_warning("assert(table.copy(args.list)['1'] == nil)", "use tonumber");
 }
 
+#define TWO_KEYS(key)                       \
+    "; warning: line 1: " key " and \"" key \
+    "\" are two keys in this table: to make them one, start with json.map() or table.copy"
+
 static void an_assignment_updates_the_member_that_was_found(void **state) {
     (void)state;
     expect("local t = {['7'] = 2} t[7] = t[7] + 1 t[7] = t[7] + 0 return t", "{\"7\":3}");
@@ -356,7 +360,8 @@ static void an_assignment_updates_the_member_that_was_found(void **state) {
     expect_warning("local t = {[7] = 2} t['7'] = t['7'] or t[7]\nt[7] = nil assert(next(t) == '7')", "two keys");
     expect_warning("local t = {[7] = 2} t[7], t['7'] = nil, t['7'] assert(next(t) == '7')", "two keys");
     expect_warning("local t = {[7] = 2} t['7'] = t['7'] + 1 t[7] = nil assert(t['7'] == 3)", "two keys");
-    expect("local t = {[7] = 2} t['7'] = t['7'] + 1 for k in pairs(t) do t[k] = nil end return t[7]", "null");
+    expect("local t = {[7] = 2} t['7'] = t['7'] + 1 for k in pairs(t) do t[k] = nil end return t[7]",
+           "null" TWO_KEYS("7"));
     expect_warning("local t = {[7] = 2} for k, v in pairs(t) do local s = k .. '' t[s] = t[s] or v end\n"
                    "for k in pairs(t) do t[k] = k ~= 7 or nil end assert(t['7'])",
                    "two keys");
@@ -371,17 +376,21 @@ static void an_assignment_updates_the_member_that_was_found(void **state) {
     expect("local t = {['1'] = 2} t[1] = t[1] + 1 return {t, table.copy(t)}",
            "[{\"1\":3},{\"1\":3}]; warning: line 1: this table has the keys 1 to n, but began with strings: pass it to "
            "json.map or json.list");
-    expect_warning("local t, u = {['1'] = 2}, {} t[1] = t[1] + 1 for k, v in pairs(t) do u[k] = v end",
+    expect_warning("local t, u = {['1'] = 2}, {} t[1] = t[1] + 1 for k, v in pairs(t) do u[k] = 2 * v end",
                    "assigned last");
-    expect_warning("local t = {['7'] = 2} t[7] = t[7] or 0 for k in next, t do assert(k == 7) end", "assigned last");
+    expect_warning("local t = {['7'] = 2} t[7] = t[7] + 1 for k, v in next, t do assert(math.type(k), v) end",
+                   "assigned last");
+    expect_warning("local t = {['7'] = 2} t[7] = t[7] or 0 for k in next, t do assert(k) end",
+                   "7 and \"7\" are two keys");
     expect("local t = {2} t['1'] = t['1'] + 1 return {t, table.copy(t)}", "[[3],[3]]");
     expect("local t = {2} t['1'] = t['1'] + 1 for k in pairs(t) do if type(k) == 'number' then t[k] = nil end end "
            "return t",
-           "{\"1\":3}");
+           "{\"1\":3}" TWO_KEYS("1"));
     expect("local t = {['1'] = 2} t[1] = t[1] + 1 for k in pairs(t) do if k ~= tonumber(k) then t[k] = nil end end "
            "return t",
-           "[3]; warning: line 1: this table may be meant as a map, but has the keys 1 to n and becomes a list: pass "
-           "it to json.map or json.list");
+           "[3]" TWO_KEYS(
+               "1") "\nline 1: this table may be meant as a map, but has the keys 1 to n and becomes a list: pass "
+                    "it to json.map or json.list");
     expect("local t = {['1'] = 5, ['3'] = 7, ['5'] = 9} for i = 1, 4 do t[i] = t[i] or 0 end "
            "return {#t, table.concat(t, ','), table.concat(table.copy(t), ',')}",
            "[4,\"5,0,7,0\",\"5,0,7,0\"]");
@@ -397,8 +406,47 @@ static void an_assignment_updates_the_member_that_was_found(void **state) {
                    "t['7'] = nil assert(next(t) == 7)",
                    "two keys");
     expect("local t, u = {[7] = 2}, {[7] = 2} for k, v in pairs(u) do if t['7'] then t[tostring(k)] = v end end "
-           "return next(t, next(t)) == nil",
+           "\nlocal n = 0 for _ in pairs(t) do n = n + 1 end return n == 1",
            "true");
+}
+
+#define WITH_PAY "local t, paid = {['7'] = 2}, 0 local function pay(_, count) paid = paid + count end\n"
+
+static void a_loop_that_selects_keys_has_its_released_result(void **state) {
+    (void)state;
+    expect("local t = {['7'] = 2} t[7] = t[7] + 1 for k in pairs(t) do if k == '7' then return t[7] end end",
+           "3" TWO_KEYS("7"));
+    expect_warning("local t, u = {['7'] = 2}, {} t[7] = t[7] or 0\n"
+                   "for k, v in pairs(t) do u[k] = u[k] or 0 u[k] = u[k] + v end assert(u[7] == 2)",
+                   "two keys");
+}
+
+static void a_map_has_one_member_in_every_loop(void **state) {
+    (void)state;
+    expect(WITH_PAY "json.map(t) t[7] = t[7] + 1 local keys = {} for k in pairs(t) do keys[#keys + 1] = k end "
+                    "for _, k in ipairs(keys) do pay(k, t[k]) end return paid",
+           "3");
+}
+
+static void an_assignment_of_the_same_value_is_paid_once(void **state) {
+    (void)state;
+    expect(WITH_PAY
+           "t[7] = t[7] + 1\nt['7'] = math.min(t['7'], 9)\nfor k in pairs(t) do pay(tostring(k), t[k]) end return paid",
+           "3");
+    expect(WITH_PAY "t[7] = t[7] + 1\nt['7'] = math.min(t['7'], 9) return next(t, next(t)) == nil", "true");
+    expect(WITH_PAY "t[7] = t[7] or 0 if next(t) then print(t) end\nfor k, v in pairs(t) do if k ~= 'gold' then pay(0, "
+                    "v) end end return paid",
+           "2");
+    expect(WITH_PAY
+           "t = {[7] = 2} for k, v in next, t do local id = tostring(k) pay(id, v) t[id] = t[id] - 1 end return paid",
+           "2");
+    expect(WITH_PAY "t[7] = math.max(t[7], 1)\nfor k, v in pairs(t) do pay('/bag/' .. k, v) end return paid", "2");
+    expect(WITH_PAY "t[7] = t[7] or 0\nfor k in next, t do pay(tonumber(k), t[k]) end return paid", "2");
+    expect_warning(WITH_PAY "t[7] = (t[7] or 0) + 0\nfor k, v in pairs(t) do pay(k, v) end assert(paid == 2)",
+                   "assigned last");
+    expect_warning(WITH_PAY
+                   "t[7] = t[7] or 0\nt[7] = t[7] + 1\nfor k, v in pairs(t) do pay(k, v) end assert(paid == 3)",
+                   "assigned last");
 }
 
 #define WITH_BUMP "local t = {5, 6} local function bump() local v = t['2']\nt['2'] = v + 1 end "
@@ -834,6 +882,9 @@ int main(void) {
         cmocka_unit_test(a_key_finds_its_other_form_in_any_table),
         cmocka_unit_test(both_forms_of_a_key_get_a_warning),
         cmocka_unit_test(an_assignment_updates_the_member_that_was_found),
+        cmocka_unit_test(an_assignment_of_the_same_value_is_paid_once),
+        cmocka_unit_test(a_loop_that_selects_keys_has_its_released_result),
+        cmocka_unit_test(a_map_has_one_member_in_every_loop),
         cmocka_unit_test(every_use_of_a_table_sees_a_moved_member),
         cmocka_unit_test(lookups_of_the_other_form_take_no_memory),
         cmocka_unit_test(marking_a_table_costs_no_steps),
