@@ -545,6 +545,28 @@ class FollowedRollbacks(Feature):
                              "already_rolled_back")
 
 
+class AnnouncedExpiries(Feature):
+    """Each type has an aggregate whose expiry was announced before its deletion."""
+    since = "0.7.0"
+    schemas = {"lobby": {}, "auction": {"expiry": "confirmed"}}
+    reads = ("/events/lobby/over", "/events/auction/over")
+    endings = {"lobby": ["gs.expired", "gs.expiry.deleted"], "auction": ["gs.expiry.announced", "gs.expired"]}
+
+    def ending(self, name: str) -> list[str]:
+        return [each["eventType"] for each in self.us.call("GET", f"/events/{name}/over").json["events"][1:]]
+
+    def write(self) -> None:
+        for name in self.endings:
+            self.eu.write(name + "/over", assign("/host", "ada"), op("expire", inSeconds=1))
+        self.cluster.wait_converged()
+        wait_for_progress("the deletions", lambda: all(self.ending(name) == end for name, end in self.endings.items()))
+
+    def check(self, test: unittest.TestCase) -> None:
+        for name, end in self.endings.items():
+            test.assertEqual(self.ending(name), end)
+            test.assertEqual(self.us.write(name + "/over", assign("/round", 2)).json["state"], {"round": 2})
+
+
 def features_of(release: Release, cluster: Cluster) -> list[Feature]:
     return [feature(cluster) for feature in Feature.__subclasses__() if release.is_at_least(feature.since)]
 
