@@ -45,7 +45,6 @@ static int read_member(struct gs_slice name, struct gs_slice value, struct gs_ar
     }
     if (gs_slice_is(name, "redraw")) {
         definition->redraws = gs_read_bool(&reader);
-        definition->has_redraw = true;
         return reader.error == 0 ? 0 : reject_member(name, "must be true or false", problem);
     }
     if (gs_slice_is(name, "keys")) {

@@ -17,7 +17,7 @@ struct gs_action_definition {
     struct gs_slice source;
     struct gs_slice lib, args, result; /* these members as canonical maps; each is empty if it is absent */
     bool players;                      /* player tokens may call the action */
-    bool redraws, has_redraw;          /* a failed call leaves no seed; the member `redraw` is present */
+    bool redraws;                      /* a failed call leaves no seed */
     uint32_t stored_in;                /* the least Stored-In of a client's call, or 0 if the member is absent */
     enum gs_action_keys keys;
     struct gs_declaration arguments, results; /* `args` and `result`; each is zeroed if it is absent */

@@ -191,7 +191,8 @@ int gs_declarations_read(const char *name, struct gs_slice map, struct gs_arena 
     return name_out_of_memory(blame(error, NAME(name), problem), problem);
 }
 
-bool gs_declarations_nest(const struct gs_declaration *root) {
+/* True if a member is declared as a collection. */
+static bool has_collection(const struct gs_declaration *root) {
     for (uint32_t i = 0; i < root->count; i++) {
         if (root->members[i].kinds != 0) {
             return true;
@@ -317,7 +318,7 @@ static int visit(struct walk *walk, const struct gs_declaration *declaration, st
 int gs_declarations_apply(const struct gs_declaration *root, enum gs_declared_use use, struct gs_arena *arena,
                           struct gs_slice *value, struct gs_problem *problem) {
     struct walk walk = {.root = root, .use = use, .arena = arena, .problem = problem, .rest = value->bytes};
-    const bool has_work = use == GS_LUA_RESULT ? value->length > 0 && gs_declarations_nest(root) : root->kinds != 0;
+    const bool has_work = use == GS_LUA_RESULT ? value->length > 0 && has_collection(root) : root->kinds != 0;
     int error = has_work ? visit(&walk, root, *value) : 0;
     if (error == 0 && walk.rest != value->bytes) {
         (void)replace(&walk, gs_slice_make(value->bytes + value->length, 0));

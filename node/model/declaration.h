@@ -29,9 +29,6 @@ struct gs_declaration {
 int gs_declarations_read(const char *name, struct gs_slice map, struct gs_arena *arena, struct gs_declaration *ret_root,
                          struct gs_problem *problem);
 
-/* True if a member is declared as a collection, which release 0.4 cannot read. */
-bool gs_declarations_nest(const struct gs_declaration *root);
-
 enum gs_declared_use {
     GS_CLIENT_ARGS,
     GS_TIMER_ARGS, /* come from Lua, which has the same {} for an empty list and an empty object */

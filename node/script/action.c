@@ -7,7 +7,6 @@
 #include "node/script/modules.h"
 #include "node/script/proxy.h"
 #include "node/script/sort.h"
-#include "node/script/tokens.h"
 #include "node/script/values.h"
 
 #include <stdio.h>
@@ -116,59 +115,6 @@ int gs_script_compile_action(struct gs_scripts *scripts, struct gs_slice source,
     }
     *ret_script = script;
     return 0;
-}
-
-/* True if the field that begins after `token` is the last one of its table. */
-static bool is_last_field(struct gs_slice source, struct gs_token *token) {
-    for (int depth = 0; (*token = gs_token_next(source, *token)).kind != GS_TOKEN_END;) {
-        depth += gs_token_is_any(token->text, "( [ {") - gs_token_is_any(token->text, ") ] }");
-        if (depth < 0 || (depth == 0 && gs_token_is_any(token->text, ", ;"))) {
-            return depth < 0 || gs_slice_is(gs_token_next(source, *token).text, "}");
-        }
-    }
-    return false;
-}
-
-bool gs_script_names_changes(struct gs_slice source) {
-    static const char *const start[] = {"{", "once", "="};
-    size_t matched = 0;
-    for (struct gs_token token = {0}; (token = gs_token_next(source, token)).kind != GS_TOKEN_END;) {
-        matched = gs_slice_is(token.text, start[matched]) ? matched + 1 : gs_slice_is(token.text, start[0]);
-        if (matched == 3 && !gs_slice_is(gs_token_next(source, token).text, "true") && is_last_field(source, &token)) {
-            return true;
-        }
-        matched %= 3;
-    }
-    return false;
-}
-
-/* True if the argument after a comma is the literal nil. */
-static bool precedes_nil(struct gs_slice source, struct gs_token comma) {
-    const struct gs_token value = gs_token_next(source, comma);
-    const struct gs_slice next = gs_token_next(source, value).text;
-    return gs_slice_is(value.text, "nil") && gs_token_is_any(next, ") ,");
-}
-
-bool gs_script_lists_rows(struct gs_slice source) {
-    struct gs_token last[2] = {0};
-    unsigned depth = 0; /* of the brackets that are open since the latest ".data" */
-    unsigned commas = 0;
-    for (struct gs_token token; (token = gs_token_next(source, last[1])).kind != GS_TOKEN_END;) {
-        if (gs_slice_is(token.text, "(") && gs_slice_is(last[0].text, ".") && gs_slice_is(last[1].text, "data")) {
-            depth = 1;
-            commas = 0;
-        } else if (depth > 0 && gs_token_is_any(token.text, "( [ {")) {
-            depth++;
-        } else if (((depth > 0 && gs_token_is_any(token.text, ") ] }") && --depth == 0) ||
-                    (depth == 1 && gs_slice_is(token.text, ",") && precedes_nil(source, token))) &&
-                   commas == 1 && gs_slice_is(gs_token_plain_text(last[1]), "*")) {
-            return true;
-        }
-        commas += depth == 1 && gs_slice_is(token.text, ",");
-        last[0] = last[1];
-        last[1] = token;
-    }
-    return false;
 }
 
 static void save_pause(const struct gs_script *script, struct gs_script_pause *pause) {

@@ -147,11 +147,6 @@ int gs_script_compile_action(struct gs_scripts *scripts, struct gs_slice source,
                              struct gs_script **ret_script, struct gs_script_location *location,
                              struct gs_problem *problem);
 
-/* True if the source of an action or a library has the table {once = NAME}. */
-bool gs_script_names_changes(struct gs_slice source);
-/* True if such a source has the call .data(NAME, "*"). */
-bool gs_script_lists_rows(struct gs_slice source);
-
 /* Runs a script from gs_script_compile_action, and always fills `outcome`. Returns
  * - 0 if the function returned;
  * - GS_EGUARD if it called ctx.reject;

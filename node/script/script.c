@@ -328,7 +328,5 @@ const struct gs_script_calls gs_script_calls = {
     .run = gs_script_run,
     .set_clock = gs_scripts_set_clock,
     .compile_action = gs_script_compile_action,
-    .names_changes = gs_script_names_changes,
-    .lists_rows = gs_script_lists_rows,
     .run_action = gs_script_run_action,
 };

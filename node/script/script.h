@@ -126,8 +126,6 @@ struct gs_script_calls {
     int (*compile_action)(struct gs_scripts *scripts, struct gs_slice source, struct gs_slice libraries,
                           struct gs_script **ret_script, struct gs_script_location *location,
                           struct gs_problem *problem);
-    bool (*names_changes)(struct gs_slice source);
-    bool (*lists_rows)(struct gs_slice source);
     int (*run_action)(const struct gs_script *script, const struct gs_script_call *call,
                       struct gs_script_outcome *outcome, struct gs_problem *problem);
 };

@@ -205,16 +205,6 @@ static void test_expensive_reruns_take_one_step_each(void **state) {
     assert_shows(&test->core, "a", "{'n':8}");
 }
 
-static void test_an_older_region(void **state) {
-    struct test *test = *state;
-    define(test, READ "return n");
-    core_link(&test->core, 0, NULL, 0);
-    core_declare(&test->core, 0, GS_FORM_ACTIONS - 1);
-    assert_int_equal(outcome(start(test, 0))->error, GS_EOLDREGION);
-    core_declare(&test->core, 0, GS_FORM_ACTIONS);
-    assert_int_equal(outcome(start(test, 0))->error, 0);
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_no_response_precedes_the_commit_that_it_reveals, setup, teardown),
@@ -223,7 +213,6 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_retry_waits_for_the_original, setup, teardown),
         cmocka_unit_test_setup_teardown(test_an_action_is_deleted_while_calls_wait, setup, teardown),
         cmocka_unit_test_setup_teardown(test_expensive_reruns_take_one_step_each, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_an_older_region, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

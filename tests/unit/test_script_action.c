@@ -141,23 +141,6 @@ static void changes_can_have_names(void **state) {
     expect_error("ctx.change('h', 'a', {{path = '/a'}}, {{op = 'set', path = '/b'}})", "{once = NAME}");
 }
 
-static void named_changes_are_found_in_the_source(void **state) {
-    (void)state;
-    assert_true(gs_script_names_changes(text_of("ctx.change(t, id, {{op = 'add'}}, {once = f(a, b) .. c[1]})")));
-    assert_true(gs_script_names_changes(text_of("x = {once = 1, n = 2} local options = { once = 'r', }")));
-    assert_false(gs_script_names_changes(text_of("op = {once = name, op = 'increment'} quest = {once = true}")));
-    assert_false(gs_script_names_changes(text_of("s = '{once = 1}' -- {once = 1}\nt = {once == 1} u = {once = ")));
-}
-
-static void lists_of_all_rows_are_found_in_the_source(void **state) {
-    (void)state;
-    assert_true(gs_script_lists_rows(text_of("ctx.data('a') c.data(f(a, b) .. t[1], \"*\")")));
-    assert_false(gs_script_lists_rows(text_of("ctx.data('a', 'b', '*') ctx.data('*') f(ctx.data('a'), '*')")));
-    assert_true(gs_script_lists_rows(text_of("ctx.data(n, '*', nil)")));
-    assert_false(gs_script_lists_rows(text_of("ctx.data(n, '*', 1) ctx.data(n, 'a', nil) ctx.data('*', nil)")));
-    assert_false(gs_script_lists_rows(text_of("ctx.data(f(a, '*')) -- ctx.data('a', '*')")));
-}
-
 static void keys_of_a_state_find_numbers_in_a_catalog(void **state) {
     (void)state;
     const char *const loops[] = {"pairs(args.counts)", "next, args.counts", "pairs(table.copy(args.counts))"};
@@ -869,8 +852,6 @@ int main(void) {
         cmocka_unit_test(context_reaches_the_host),
         cmocka_unit_test(mistakes_are_explained),
         cmocka_unit_test(changes_can_have_names),
-        cmocka_unit_test(named_changes_are_found_in_the_source),
-        cmocka_unit_test(lists_of_all_rows_are_found_in_the_source),
         cmocka_unit_test(keys_of_a_state_find_numbers_in_a_catalog),
         cmocka_unit_test(a_surplus_argument_is_an_error_if_data_would_be_lost),
         cmocka_unit_test(a_harmless_surplus_argument_gets_a_warning),

@@ -11,7 +11,6 @@
 #include "node/core/closing/lease.h"
 #include "node/core/cold/cold.h"
 #include "node/core/home/home.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
 #include "node/core/waits/waits.h"
@@ -91,15 +90,8 @@ int gs_calls_discard(struct gs_core *core, struct gs_command *command) {
     return error;
 }
 
-/* A call writes only ordinary events, so a new member that has not started yet does not stop it. */
 static int find_action(const struct gs_action_run *run, const struct gs_stored_action **ret_action,
                        struct gs_problem *problem) {
-    const char *region = gs_forms_who_is_too_old(run->core, GS_FORM_ACTIONS);
-    if (region != NULL) {
-        gs_problem_set(problem, GS_EOLDREGION, NULL,
-                       "region %s does not support actions: upgrade or retire that region", region);
-        return GS_EOLDREGION;
-    }
     const int error = gs_actions_find(run->core, gs_call_action(run->call), ret_action, problem);
     if (error == 0 && run->command->player.length > 0 && !(*ret_action)->definition.players) {
         return gs_problem_set(problem, GS_EACCESS, NULL, "players may not call this action");

@@ -274,28 +274,9 @@ int gs_action_try_compiling(const struct gs_script_calls *calls, const struct gs
     return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "%s", gs_error_message(error)) : error;
 }
 
-/* True if `test` holds for the source of the action or of one of its libraries. */
-static bool has_source(const struct gs_action_definition *definition, bool (*test)(struct gs_slice source)) {
-    bool has = test(definition->source);
-    struct gs_reader reader;
-    gs_reader_init(&reader, definition->lib.bytes, definition->lib.length);
-    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0 && !has; left--) {
-        (void)gs_skip_value(&reader);
-        has = test(gs_read_str(&reader, SIZE_MAX));
-    }
-    return has;
-}
-
-uint32_t gs_action_feature_level(const struct gs_script_calls *calls, const struct gs_action_definition *definition) {
-    if (definition->has_redraw || definition->keys != GS_ACTION_KEYS_UNDECLARED ||
-        (calls != NULL && has_source(definition, calls->lists_rows))) {
-        return GS_FORM_REDRAWS; /* all three are from release 0.6 */
-    }
-    if (gs_declarations_nest(&definition->arguments) || gs_declarations_nest(&definition->results)) {
-        return GS_FORM_REVISIONS;
-    }
-    const bool has_names = calls != NULL && has_source(definition, calls->names_changes);
-    return definition->stored_in > 0 ? GS_FORM_SUSPENSIONS : has_names ? GS_FORM_NAMED_CALLS : GS_FORM_ACTIONS;
+uint32_t gs_action_feature_level(const struct gs_action_definition *definition) {
+    (void)definition;
+    return GS_FORM_BASE;
 }
 
 uint64_t gs_actions_precompile(struct gs_core *core, struct gs_slice name) {

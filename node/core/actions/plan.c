@@ -3,7 +3,6 @@
 #include "node/base/action_type.h"
 #include "node/core/actions/backend.h"
 #include "node/core/actions/revisions.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
 #include "node/core/rules/schema_split.h"
@@ -83,7 +82,6 @@ static void add_change(struct plan *plan, const char *type, struct gs_slice id, 
                                   .actor = plan->request->author,
                                   .internal = true,
                                   .undivided = true,
-                                  .feature_level = deploys ? GS_FORM_REVISIONS : 0,
                                   .changes = plan->changes};
         }
     }

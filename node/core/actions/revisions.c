@@ -88,7 +88,7 @@ int gs_revisions_command(struct gs_core *core, struct gs_command *command, struc
     const struct gs_backend_request *request = &command->request.backend;
     const uint64_t head = last_group(core, gs_characters_of(GS_BACKEND_HEAD));
     const uint64_t own = last_group(core, request->name);
-    const char *old = gs_forms_who_is_too_old(core, request->feature_level);
+    const char *old = gs_forms_who_lacks(core, request->feature_level);
     (void)snprintf(command->result.backend.old_region, sizeof command->result.backend.old_region, "%s",
                    old != NULL ? old : "");
     command->error = request->query == GS_BACKEND_PLAN ? gs_revisions_plan(core, command) : read_value(core, command);

@@ -3,7 +3,6 @@
 #include "node/core/actions/definitions.h"
 #include "node/core/actions/run.h"
 #include "node/core/home/home.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/timers/pace.h"
 #include "node/core/write/dot_names.h"
@@ -103,7 +102,6 @@ int gs_timers_schedule(void *context, const struct gs_script_target *name, struc
                               (int)name->type.length, (const char *)name->type.bytes, (int)name->id.length,
                               (const char *)name->id.bytes);
     }
-    run->call->write.feature_level = GS_FORM_ACTIONS; /* an older region could become the home, and would not fire it */
     return error != 0 ? error : gs_action_run_add_ops(run, target, &op, 1, problem);
 }
 

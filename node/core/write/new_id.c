@@ -1,6 +1,5 @@
 #include "node/core/write/new_id.h"
 
-#include "node/core/peers/forms.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/replica.h"
 #include "node/core/state/idempotency.h"
@@ -165,7 +164,6 @@ static void choose_for_write(const struct gs_core *core, struct gs_command *comm
         } else {
             search_suffix(core, new_id->shard, change, start);
         }
-        write->feature_level = write->feature_level > GS_FORM_NEW_IDS ? write->feature_level : GS_FORM_NEW_IDS;
     }
 }
 

@@ -13,8 +13,7 @@
  * A search for one seed that suits k IDs would take (n * s)^k tries. Each further ID of an event therefore consists of
  * 112 bits that the seed determines and a suffix of 16 bits, for which the node searches separately. A region that
  * applies the event recognizes these IDs by the seed, and stores each suffix in the top bits of that change's version
- * in its idempotency entry. A retry thus depends neither on the current members nor on the aggregates. A region without
- * GS_FORM_NEW_IDS would not store the suffixes, so such an event needs that level. */
+ * in its idempotency entry. A retry thus depends neither on the current members nor on the aggregates. */
 #ifndef GS_NODE_CORE_WRITE_NEW_ID_H
 #define GS_NODE_CORE_WRITE_NEW_ID_H
 

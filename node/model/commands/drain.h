@@ -15,7 +15,7 @@ struct gs_drain_request {
     struct gs_slice region;
     struct gs_slice actor; /* the subject of the operator's token */
     bool has_begun;        /* the caller is repeating a command that returned GS_DRAIN_PENDING */
-    bool is_late; /* the caller no longer waits for other regions to declare their feature levels and member sets */
+    bool is_late;          /* the caller no longer waits for other regions to declare their member sets */
 };
 
 enum gs_drain_stage {

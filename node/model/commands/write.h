@@ -187,7 +187,7 @@ struct gs_write_order {
 enum { GS_NEW_ID_DIGITS = 32 };
 
 /* The input from which the core generates aggregate ids for the changes with `has_new_id` (node/core/write/new_id.h).
- * The core also updates the request hash and the required feature level of the affected writes. */
+ * The core also updates the request hash of the affected writes. */
 struct gs_new_id {
     uint8_t random[16];    /* from the system's random source */
     struct gs_shard shard; /* the shard to which the IDs must belong */

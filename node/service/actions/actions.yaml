@@ -126,7 +126,7 @@
         description: The function has returned, and its changes are written.
         headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/ActionOutcome"}}}
-    x-problems: [not_found, cross_shard, erased, idempotency_key_reused, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, wrong_season, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, draining, region_too_old, store_outcome_unknown]
+    x-problems: [not_found, cross_shard, erased, idempotency_key_reused, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, wrong_season, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, draining, store_outcome_unknown]
   delete:
     operationId: deleteAction
     x-lane: worker
@@ -153,19 +153,18 @@ ActionDefinition:
       maximum: 999
       description: >-
         Each call and each retry waits as if it had this `Stored-In` header, unless its own is greater. A cluster with
-        fewer regions uses their number. Dry runs and timers do not wait. All regions must run release 0.5 or later.
+        fewer regions uses their number. Dry runs and timers do not wait.
     keys:
       type: string
       enum: [integer, string]
       description: >-
         How `pairs`, `next`, `table.copy` and `ctx.entries` present a map's key such as `"7"`. Loops visit integers in
         numeric order, but `ctx.entries` keeps the order of texts. The default is a string, with a warning. A map whose schema declares
-        integer keys always has them. All regions must run release 0.6 or later.
+        integer keys always has them.
     redraw:
       type: boolean
       description: >-
         If `true`, the call after a failed one draws other random numbers, so a player can reroll an outcome that fails.
-        All regions must run release 0.6 or later.
     args:
       type: object
       description: >-
@@ -182,7 +181,7 @@ ActionDefinition:
       additionalProperties: {type: string}
 ActionValue:
   type: object
-  description: The rules for an argument or a member of a result. A scalar has those of a register in a schema. Lists and objects nest five levels deep, once all regions run release 0.5 or later.
+  description: The rules for an argument or a member of a result. A scalar has those of a register in a schema. Lists and objects nest five levels deep.
   additionalProperties: false
   properties:
     value: {type: string, enum: [string, integer, number, boolean, list, array, map, object], description: "If nothing declares the kind, any JSON value is allowed."}

@@ -129,7 +129,5 @@ int gs_handle_put_action(struct gs_request *request, struct gs_response *respons
         error =
             gs_action_try_compiling(request->service->scripts, &definition, gs_busy_us, &fault->line, &fault->problem);
     }
-    return error != 0 ? error
-                      : await_stored(request, document, gs_action_feature_level(request->service->scripts, &definition),
-                                     replace, fault);
+    return error != 0 ? error : await_stored(request, document, gs_action_feature_level(&definition), replace, fault);
 }

@@ -1,7 +1,6 @@
 /* The routes of revisions (node/model/revision.h): their parts, their deployment and their history. */
 #include "node/base/action_type.h"
 #include "node/base/items.h"
-#include "node/core/peers/forms.h"
 #include "node/model/revision.h"
 #include "node/service/admin/decision.h"
 #include "node/service/context.h"
@@ -19,8 +18,7 @@ enum { BODY_DEPTH_MAX = 2, ATTEMPTS_MAX = 16 /* while other requests change the 
 static int await_query(struct gs_request *request, enum gs_backend_query query, struct gs_slice name, gs_step_fn next) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_BACKEND);
     if (command != NULL) {
-        command->request.backend =
-            (struct gs_backend_request){.query = query, .name = name, .feature_level = GS_FORM_REVISIONS};
+        command->request.backend = (struct gs_backend_request){.query = query, .name = name};
     }
     return gs_await_success(request, command, next);
 }
@@ -80,7 +78,7 @@ static int show_history(struct gs_request *request, struct gs_response *response
     (void)fault;
     response->status = 200;
     gs_json_object(out, NULL);
-    gs_json_bool(out, "supported", gs_step_result(request)->result.backend.old_region[0] == '\0');
+    gs_json_bool(out, "supported", true);
     gs_json_array(out, "items");
     for (struct gs_items each = gs_items_of(gs_map_get(head, "history")); gs_items_next(&each);) {
         write_deployment(each.name, each.value, gs_slice_compare(each.name, current) == 0, out);
@@ -152,8 +150,7 @@ int gs_handle_store_revision_part(struct gs_request *request, struct gs_response
                                                .id = gs_characters_of(id),
                                                .event_type = "gs.revision.part",
                                                .member = GS_PART_MEMBER,
-                                               .value = gs_contents_of(&value),
-                                               .feature_level = GS_FORM_REVISIONS};
+                                               .value = gs_contents_of(&value)};
     const int result = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_await_decision(request, &decision);
     gs_buffer_close(&value);
     return result;

@@ -103,7 +103,7 @@ Revisions:
   additionalProperties: false
   required: [supported, items, tables]
   properties:
-    supported: {type: boolean, description: "False while a region runs release 0.4 or earlier."}
+    supported: {type: boolean, description: "Always true."}
     items:
       type: array
       items:
