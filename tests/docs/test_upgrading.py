@@ -1,5 +1,6 @@
 """The upgrade pages cannot excuse a break: each change since release 0.5 has one of the four kinds, except for the
-ten breaks that 0.6 was released with. Changes that require nothing are in the changelog, which may list no break."""
+breaks that 0.6 and 0.7 were released with. Changes that require nothing are in the changelog, which may list no break.
+"""
 import re
 import unittest
 
@@ -8,7 +9,10 @@ from support.releases import RELEASES, ROOT, VERSION
 PAGE = (ROOT / "docs/upgrading.md").read_text(encoding="utf-8")
 CHANGELOG = (ROOT / "CHANGELOG.md").read_text(encoding="utf-8")
 KINDS = ["Corrected result", "Addition", "Explicit choice", "Strict finding"]
-RELEASED_BREAKS = {"0.5": 10}
+# A phrase of each row that 0.7 broke for programs of 0.6.
+BREAKS_FROM_0_6 = ["`gs.expiry.deleted`", "reused an expired id", "rollback had removed a bounded counter",
+                   "`FOR ALL TABLES`", "`uncertain:`"]
+RELEASED_BREAKS = {"0.5": 10, "0.6": len(BREAKS_FROM_0_6)}
 COLUMNS = ["Was", "Is", "What to do"]
 READERS = ("Clients", "Backends", "Support tools", "Operators")
 
@@ -60,6 +64,11 @@ class Upgrading(unittest.TestCase):
             self.assertTrue(section, number)
             breaks = RELEASED_BREAKS.get(number, 0)
             self.assertEqual(list(faults(section, number, release.is_at_least("0.5.0"), breaks)), [])
+
+    def test_the_breaks_from_0_6_are_the_released_ones(self):
+        breaks = [" ".join(row[1:3]) for row in rows(self.sections["Upgrading from 0.6"]) if row[0] == "Break"]
+        self.assertEqual([[phrase for phrase in BREAKS_FROM_0_6 if phrase in row] for row in breaks],
+                         [[phrase] for phrase in BREAKS_FROM_0_6])
 
     def test_the_changelog_has_kinds_and_no_breaks(self):
         sections = list(parts(CHANGELOG, "##").items())[1:]

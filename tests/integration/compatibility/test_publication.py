@@ -69,12 +69,14 @@ class Publication(unittest.TestCase):
         self.sql("SELECT pg_create_logical_replication_slot('warehouse', 'pgoutput')")
         self.server.query(f"CREATE SUBSCRIPTION warehouse CONNECTION '{self.server.url(US)}' PUBLICATION warehouse "
                           "WITH (create_slot = false)", "copy")
-        wait_for("the subscriber's first copy", lambda: self.rows_with_secret("copy"), 90)
+        states = "SELECT DISTINCT srsubstate FROM pg_subscription_rel"
+        wait_for("the subscriber's first copy", lambda: self.sql(states, "copy") == [["r"]], 90)
 
     def check(self, tables: str) -> None:
         self.write_secrets()
         self.assertEqual(self.sql(KEYLESS), [])
         self.subscribe(tables)
+        self.assertNotEqual(self.rows_with_secret("copy"), [])
         self.sql("SELECT pg_create_logical_replication_slot('erasure', 'pgoutput')")
         patch(self.node, "tick/t", op("increment", "/n", by=1))  # retention can remove it after the next checkpoint
         self.erase()
@@ -114,6 +116,19 @@ class Publication(unittest.TestCase):
     def test_a_packed_database_of_a_release(self) -> None:
         self.load_release("0.5.0").start()
         self.check("TABLE event_rows" + VIA_ROOT)
+
+    def test_the_upgrade_notes_repair_a_subscriber_of_all_tables(self) -> None:
+        cluster = self.load_release("0.6.0")
+        self.subscribe("ALL TABLES")
+        self.node.extra["GS_SQL_STATES"] = "diary"
+        cluster.start()
+        self.write_secrets()
+        wait_for("the subscriber stops", lambda: 'missing replicated column: "checksum"' in self.server.log(), 60)
+        wait_for("a current state", lambda: self.sql("SELECT 1 FROM current_states"), 60)
+        self.write_secrets()
+        statements, = re.findall(r"^```sql\n(.*?)^```", (ROOT / "docs/upgrading.md").read_text("utf-8"), re.M | re.S)
+        self.server.query(statements, "copy")
+        wait_for(self.server.log, lambda: len(self.rows_with_secret("copy")) == 2, 90, every=0.3)
 
     def test_a_dump_replaces_the_tables_of_its_database(self) -> None:
         """With a primary key on the partitioned table, the dump would try to drop that of a partition."""
