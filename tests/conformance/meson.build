@@ -53,6 +53,8 @@ endforeach
 if get_option('b_sanitize') == 'none'
   test('client_failover', python3, args: [files('clients/test_failover.py'), globalstate_exe, 'typescript'], suite: 'integration', timeout: 600)
   test('client_default_limits', python3, args: [files('clients/test_default_limits.py'), globalstate_exe, 'csharp', 'typescript'], suite: 'clients', timeout: 900)
+  # Of the libraries of 0.6, only this one runs other code than in 0.7.
+  test('released_client_typescript_0_6', python3, args: [files('clients/test_released_clients.py'), globalstate_exe, '0.6.0', 'typescript'], suite: 'older', timeout: 900)
   # Of the libraries of 0.5, only this one runs other code than in 0.6.
   test('released_client_c_0_5', python3, args: [files('clients/test_released_clients.py'), globalstate_exe, '0.5.0', 'c'], suite: 'older', timeout: 900)
   # The libraries of 0.3 open their WebSockets at STREAM_ADDR.

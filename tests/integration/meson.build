@@ -212,7 +212,7 @@ process_tests = [
   ['heal', files('replication/test_heal.py'), [], 180],
   ['import', files('cli/test_import.py'), [], 240],
   ['logs_and_seasons', files('types/test_logs_and_seasons.py'), [], 180],
-  ['purging', files('types/test_purge.py'), ['Current'], 240],
+  ['purging', files('types/test_purge.py'), [], 240],
   ['mailboxes', files('types/test_mailboxes.py'), [], 180],
   ['boards', files('types/test_boards.py'), [], 180],
   ['large', files('types/test_large.py'), [], 240],
@@ -281,7 +281,7 @@ differential_script = files('compatibility/differential/test_differential.py')
 programs_script = files('compatibility/differential/programs/test_programs.py')
 release_tests = {
   'upgrade': [
-    ['upgrade', upgrade_script, [build_root, 'FromPrevious', 'From06']],
+    ['upgrade', upgrade_script, [build_root, 'FromPrevious']],
     ['return_upgrade', files('membership/test_return.py'), ['Previous']],
     ['differential', differential_script, [build_root, 'Previous']],
     ['programs_lua', programs_script, [build_root, 'Previous.test_stored_lua', 'Entries']],
@@ -291,13 +291,14 @@ release_tests = {
     ['programs_clients', programs_script, [build_root, 'Previous.test_clients']],
   ],
   'older': [
+    ['upgrade_from_0_6', upgrade_script, [build_root, 'From06']],
     ['upgrade_from_0_5', upgrade_script, [build_root, 'From05']],
     ['upgrade_from_0_4', upgrade_script, [build_root, 'From04']],
     ['upgrade_from_0_3', upgrade_script, [build_root, 'From03']],
+    ['return_upgrade_0_6', files('membership/test_return.py'), ['Release06']],
     ['return_upgrade_0_5', files('membership/test_return.py'), ['Release05']],
-    ['suspension_upgrade', files('membership/test_suspension_features.py'), ['Release04']],
     ['revisions_upgrade', files('actions/test_revisions.py'), ['Release04']],
-    ['purging_upgrade', files('types/test_purge.py'), ['Release04']],
+    ['differential_0_6', differential_script, [build_root, 'Release06']],
     ['differential_0_5', differential_script, [build_root, 'Release05']],
     ['differential_0_4', differential_script, [build_root, 'Release04']],
     ['differential_0_3', differential_script, [build_root, 'Release03', 'Detection']],

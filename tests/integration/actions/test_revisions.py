@@ -18,7 +18,7 @@ import unittest
 from format import msgpack
 from support import forwarder
 from support.backends import action, apply, revision_of, schema, write_folder
-from support.cluster import Cluster, Node, assert_equal_digests, wait_for
+from support.cluster import Cluster, MixedNode, Node, assert_equal_digests, wait_for
 from support.contract import Contract
 from support.http_client import token
 from support.releases import BY_VERSION
@@ -374,46 +374,27 @@ class Shards(unittest.TestCase):
         self.assertEqual((run("rollback").returncode, results()), (0, [1, 1]))
 
 
-class MixedNode(Node):
-    program = PROGRAM
-
-    def command(self):
-        return [self.program if word == self.cluster.program else word for word in super().command()]
-
-
 class Release04(unittest.TestCase):
-    def test_files_are_stored_singly_until_the_last_upgrade(self):
-        cluster = self.enterContext(Cluster(PROGRAM, regions=[EU, US], start=False, node_type=MixedNode))
-        eu, old = cluster
-        old.program = release = str(BY_VERSION["0.4.0"].program(pathlib.Path(os.environ["RELEASES_BUILD"])))
-        cluster.start()
-        cluster.wait_converged()
+    def test_a_node_and_a_command_without_revisions(self):
+        cluster = self.enterContext(Cluster(PROGRAM, regions=[EU], start=False, node_type=MixedNode))
+        node = cluster[EU]
+        node.program = release = str(BY_VERSION["0.4.0"].program(pathlib.Path(os.environ["RELEASES_BUILD"])))
+        node.start()
 
         def plain(number):
             return {"hero.json": {}, **{f"actions/{name}.lua": action(f"return {number}") for name in "ab"}}
-        for number, node in ((1, eu), (2, old)):
-            self.assertIn("stored one by one", apply(node, plain(number)).stderr)
-            cluster.wait_converged()
-            self.assertEqual([result(each, "b") for each in cluster], [number, number])
-        for flags in ([], ["--dry-run"]):
-            self.assertIn("nothing was stored, because tables require", apply(eu, shop(1), *flags).stderr)
-        self.assertIn("data/ is ignored",
-                      apply(eu, {**plain(2), "data/t.csv": "id\nx\n", "data/.tables": "t"}).stderr)
-        nested = apply(eu, {**plain(5), "actions/b.json": {"args": {"list": {"items": {}}}}})
-        self.assertEqual((nested.returncode, result(eu, "a")), (1, 2), nested)
-        self.assertEqual(names(eu, "/actions"), ["a", "b"])
+        self.assertIn("stored one by one", apply(node, plain(2)).stderr)
+        self.assertEqual(result(node, "b"), 2)
 
-        old.stop()
-        old.program = PROGRAM
-        old.start()
-        cluster.wait_converged()
-        revision_of(apply(old, plain(3)))
-        revision_of(schema(old, "rollback"))
-        self.assertEqual(result(old, "b"), 2)
+        node.stop()
+        node.program = PROGRAM
+        node.start()
+        revision_of(apply(node, plain(3)))
+        revision_of(schema(node, "rollback"))
+        self.assertEqual(result(node, "b"), 2)
         cluster.program = release  # a deployment job that still has the older command
-        self.assertIn("2 applied, 1 unchanged", apply(old, plain(4)).stdout)
-        cluster.wait_converged()
-        self.assertEqual([result(each, "b") for each in cluster], [4, 4])
+        self.assertIn("2 applied, 1 unchanged", apply(node, plain(4)).stdout)
+        self.assertEqual(result(node, "b"), 4)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""An earlier release and the current program in one cluster: a rolling upgrade under writes, and snapshots.
+"""Upgrades of running nodes: a rolling upgrade under writes from the previous release, and hand-overs to standbys.
 
 usage: test_upgrade.py GLOBALSTATE BUILD [TEST...]
 
@@ -17,7 +17,6 @@ from pathlib import Path
 from features import LargePlayers, features_of, write_features
 from released import write_others, write_players
 from support import builders, standbys
-from support.backends import action, write_folder
 from support.cluster import REGIONS, Cluster, Node, assert_equal_digests
 from support.forwarder import Network
 from support.postgres import Postgres
@@ -60,19 +59,11 @@ class Buyer(Writer):
 
 
 class FromAnyRelease:
+    """These cases have a single region, because only the previous release replicates with the current program."""
+
     @classmethod
     def setUpClass(cls):
         cls.previous = str(cls.release.program(Path(BUILD)))
-
-    def compare(self, cluster):
-        cluster.wait_converged()
-        assert_equal_digests(*cluster)
-        states = [node.states("hero", "ladder", "player") for node in cluster]
-        self.assertTrue(all(one == states[0] for one in states), "the regions show different states")
-        for node in cluster:
-            self.assertEqual(node.call("GET", "/health").json["version"] == VERSION, node.is_upgraded)
-            self.assertEqual(node.call("GET", "/quarantine").json["items"], [])
-            self.assertEqual(node.metric("gs_verify_differing_total"), 0)
 
     def test_rolling_upgrade_with_standbys(self):
         server = self.enterContext(Postgres())
@@ -103,7 +94,19 @@ class FromAnyRelease:
         standbys.start_standby(first)
 
 
-class WithAllFeatures(FromAnyRelease):
+class FromPrevious(FromAnyRelease, unittest.TestCase):
+    release = PREVIOUS
+
+    def compare(self, cluster):
+        cluster.wait_converged()
+        assert_equal_digests(*cluster)
+        states = [node.states("hero", "ladder", "player") for node in cluster]
+        self.assertTrue(all(one == states[0] for one in states), "the regions show different states")
+        for node in cluster:
+            self.assertEqual(node.call("GET", "/health").json["version"] == VERSION, node.is_upgraded)
+            self.assertEqual(node.call("GET", "/quarantine").json["items"], [])
+            self.assertEqual(node.metric("gs_verify_differing_total"), 0)
+
     def start(self, server=None, **settings):
         """A cluster of the release, with data of all its features."""
         cluster = self.enterContext(Cluster(self.previous, start=False, node_type=UpgradableNode, **settings))
@@ -170,14 +173,6 @@ class WithAllFeatures(FromAnyRelease):
             self.compare(cluster)
             wait_for("a snapshot in the periodic metrics", lambda: node.metric("gs_snapshot_chunks_total") > 0)
 
-
-class FromPrevious(WithAllFeatures, unittest.TestCase):
-    release = PREVIOUS
-
-
-class From06(unittest.TestCase):
-    """This release deletes an expired aggregate without an announcement."""
-
     def renew_beside_expiry(self, cluster, name, stale, renewing):
         """Returns the types of the events after the aggregate is whole again in all regions."""
         def types():
@@ -196,101 +191,17 @@ class From06(unittest.TestCase):
         return types()
 
     def test_expiry_between_versions(self):
-        program = str(BY_VERSION["0.6.0"].program(Path(BUILD)))
-        cluster = self.enterContext(Cluster(program, regions=REGIONS[:2], network=Network(), node_type=UpgradableNode))
+        cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], network=Network(),
+                                            node_type=UpgradableNode))
         old, new = cluster
         new.upgrade()
         cluster.wait_linked()
-        self.assertIn("gs.rollback", self.renew_beside_expiry(cluster, "match/a", old, new))
-        self.assertIn("gs.rollback", self.renew_beside_expiry(cluster, "match/b", new, old))
-        confirmed = ("PUT", "/schema/wallet", {"expiry": "confirmed"})
-        self.assertEqual(new.call(*confirmed).json["code"], "region_too_old")
-        old.upgrade()
-        wait_for("the feature level", lambda: new.call(*confirmed).status < 300)
-        self.assertNotIn("gs.rollback", self.renew_beside_expiry(cluster, "match/c", new, old))
+        self.assertNotIn("gs.rollback", self.renew_beside_expiry(cluster, "match/a", old, new))
+        self.assertNotIn("gs.rollback", self.renew_beside_expiry(cluster, "match/b", new, old))
 
 
-class From05(WithAllFeatures, unittest.TestCase):
-    """This release lacks a migration of PostgreSQL, and the feature level of 0.6."""
-    release = BY_VERSION["0.5.0"]
-
-    def test_tables_between_versions(self):
-        cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
-        new, old = cluster
-        new.upgrade()
-        cluster.wait_linked()
-
-        def deploy(selection):
-            source = action(f'for _, row in ipairs(ctx.data({selection})) do if not row.open then return row end end')
-            folder = Path(cluster.directory, "game")
-            write_folder(folder, {"data/levels.csv": "xp,open:boolean\n0,yes\n50,no\n", "actions/locked.lua": source})
-            return subprocess.run([PROGRAM, "schema", "apply", folder, "--token-file", cluster.token_file, "--url",
-                                   f"http://127.0.0.1:{new.http_port}"], capture_output=True, text=True)
-
-        wait_for("a revision", lambda: deploy('"levels"').returncode == 0)
-        cluster.wait_converged()
-        self.assertEqual(old.call("POST", "/actions/locked", {}).json["result"], {"id": 2, "xp": 50, "open": False})
-        self.assertIn("does not support this action", deploy('"levels", "*"').stderr)
-
-
-class From04(FromAnyRelease, unittest.TestCase):
-    """These cases need a release that lacks the feature levels of 0.5."""
-    release = BY_VERSION["0.4.0"]
-
-    def test_homes_are_borrowed_from_a_region_that_does_not_lend(self):
-        cluster = self.enterContext(Cluster(self.previous, node_type=UpgradableNode))
-        old, first, second = cluster
-        cluster.wait_linked()
-        old.call("PUT", "/schema/relic", {"writes": "home"})
-        wait_for("homes", lambda: all(node.call("GET", "/state/relic/a/home").json.get("agreed") for node in cluster))
-        first.upgrade()
-        second.upgrade()
-        cluster.wait_linked()
-        follows = ("PUT", "/schema/relic", {"writes": "home", "homeFollows": "player"})
-        self.assertEqual(first.call(*follows).json["code"], "region_too_old")
-        write = ("PATCH", "/state/relic/a", builders.patch(builders.increment("/n")))
-        for lender in (old, second, old):
-            self.assertLess(lender.call_linked(*write).status, 300)
-            cluster.wait_converged()
-            for borrower in (first, second, first):
-                self.assertEqual(borrower.call_linked(*write, {"Home": "borrow"}).status, 200)
-                self.assertEqual(borrower.call("GET", "/state/relic/a/home").json["region"], lender.region)
-        cluster.wait_converged()
-        assert_equal_digests(*cluster)
-        old.upgrade()
-        wait_for("the feature level", lambda: first.call(*follows).status == 200)
-
-    def test_named_changes_in_actions_between_versions(self):
-        cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
-        new, old = cluster
-        new.upgrade()
-        cluster.wait_linked()
-        pay = "return function(ctx) ctx.change('h', 'a', {{op = 'increment', path = '/n', by = 1}}%s) end"
-        source = "local pay = require('pay') function run(ctx) pay(ctx) end"
-
-        def define(options):
-            return new.call("PUT", "/actions/pay", {"source": source, "lib": {"pay": pay % options}})
-
-        wait_for("a plain action", lambda: define("").status == 200)
-        self.assertEqual(define(", {once = 'r'}").json["code"], "region_too_old")
-        stored = ("PUT", "/actions/stored", {"source": "function run() end", "storedIn": 2})
-        self.assertEqual(new.call(*stored).json["code"], "region_too_old")
-        nested = ("PUT", "/actions/nested", {"source": "function run() end", "result": {"a": {"items": {}}}})
-        self.assertEqual(new.call(*nested).json["code"], "region_too_old")
-        self.assertEqual([new.call("PUT", "/actions/idle", {"source": "function run() end"}).status,
-                          new.call("PUT", "/state/hero/migrated", {"a": 1}).status], [200, 201])
-        migrate = ("POST", "/actions/idle?each=hero&run=a", {"id": "migrated"})
-        self.assertIn("eventId", new.call(*migrate).json)
-        self.assertEqual(old.call(*migrate).status, 400)
-        assert_equal_digests(old, new)
-        old.upgrade()
-        wait_for("the feature level", lambda: define(", {once = 'r'}").status == new.call(*stored).status == 200)
-        self.assertEqual((new.call(*nested).status, old.call(*migrate).json.get("skipped")), (200, True))
-
-
-class From03(FromAnyRelease, unittest.TestCase):
-    """These cases need a release that lacks a migration, or the feature levels of 0.4."""
-    release = BY_VERSION["0.3.0"]
+class WithMigration(FromAnyRelease):
+    """The release lacks a migration of PostgreSQL."""
 
     def test_a_dump_that_begins_during_the_hand_over(self):
         server = self.enterContext(Postgres())
@@ -317,26 +228,21 @@ class From03(FromAnyRelease, unittest.TestCase):
                     standbys.write(standbys.wait_active(old), "two")
         self.assertEqual(standbys.wait_active(new).state("a/b"), {"n": 2})
 
-    def test_size_limit_of_players_between_versions(self):
-        cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
-        new, old = cluster
-        new.upgrade()
-        wait_for("both have declared", lambda: new.call("PUT", "/schema/wall", {"access": {}}).status == 200)
-        limited = {"access": {"maxBytes": 100}}
-        self.assertEqual(new.call("PUT", "/schema/wall", limited).json["code"], "region_too_old")
-        old.upgrade()
-        wait_for("the feature level", lambda: new.call("PUT", "/schema/wall", limited).status == 200)
 
-    def test_definitions_of_actions_between_versions(self):
-        cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
-        new, old = cluster
-        new.upgrade()
-        cluster.wait_linked()
-        request = "PUT", "/actions/answer", {"source": "function run() return 42 end"}
-        self.assertEqual(new.call(*request).json["code"], "region_too_old")
-        old.upgrade()
-        wait_for("the feature level", lambda: new.call(*request).status == 200)
-        wait_for("the action", lambda: old.call("POST", "/actions/answer").json == {"result": 42})
+class From06(WithMigration, unittest.TestCase):
+    release = BY_VERSION["0.6.0"]
+
+
+class From05(FromAnyRelease, unittest.TestCase):
+    release = BY_VERSION["0.5.0"]
+
+
+class From04(FromAnyRelease, unittest.TestCase):
+    release = BY_VERSION["0.4.0"]
+
+
+class From03(WithMigration, unittest.TestCase):
+    release = BY_VERSION["0.3.0"]
 
     def test_schema_directory_and_a_node_without_actions(self):
         cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:1]))
@@ -352,48 +258,6 @@ class From03(FromAnyRelease, unittest.TestCase):
         (copy / "actions").mkdir()
         (copy / "actions/ping.lua").write_text("function run() end")
         self.assertIn("does not support actions", schema("apply", copy).stderr)
-
-    def test_log_entries_between_versions(self):
-        cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
-        new, old = cluster
-        new.upgrade()
-        cluster.wait_linked()
-        new.write("inbox/a", builders.op("append", "/mail", values=[1, 2, 3, 4]))
-
-        def update():
-            first = new.call("GET", "/state/inbox/a/entries?path=/mail").json["entries"][0]["id"]
-            return new.patch("inbox/a", builders.op("update", "/mail", id=first, value=0))
-
-        def allow():
-            return new.call("PUT", "/schema/inbox",
-                            {"access": {"write": {"/mail": {"who": ["id"], "ops": ["update"]}}}})
-
-        self.assertEqual([update().json["code"], allow().json["code"]], ["region_too_old"] * 2)
-        for method, path, body, mail in (("PUT", "", {"mail": [7, 2, 4]}, [7, 2, 4]),
-                                         ("POST", "/rollback", {"toVersion": 1}, [1, 2, 3, 4])):
-            self.assertIn(new.call(method, "/state/inbox/a" + path, body).status, (200, 201))
-            self.compare(cluster)
-            self.assertEqual(old.state("inbox/a"), {"mail": mail})
-        old.upgrade()
-        wait_for("the feature level", lambda: update().status == 200)
-        self.compare(cluster)
-        self.assertEqual(old.state("inbox/a"), {"mail": [0, 2, 3, 4]})
-
-    def test_player_ids_between_versions(self):
-        cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
-        new, old = cluster
-        new.upgrade()
-        cluster.wait_linked()
-
-        def codes(key, name):
-            access = {"write": {"/votes/" + key: {"who": ["*"], "ops": ["set"]}}}
-            return [new.call("PUT", "/schema/poll", {"access": access}).json.get("code"),
-                    new.call("POST", f"/subjects/player:{name}/ban", {"reason": "bot"}).json.get("code")]
-
-        wait_for("the released forms", lambda: codes("*", "ada") == [None, None])
-        self.assertEqual(codes("{me}", f"pl_{0:032}"), ["region_too_old"] * 2)
-        old.upgrade()
-        wait_for("the feature level", lambda: codes("{me}", f"pl_{0:032}") == [None, None])
 
 
 if __name__ == "__main__":

@@ -2,7 +2,7 @@
 
 usage: test_return.py GLOBALSTATE [TEST...]
 
-Previous and Release05 build their releases below the folder RELEASES_BUILD.
+Previous, Release06 and Release05 build their releases below the folder RELEASES_BUILD.
 """
 import os
 import re
@@ -717,11 +717,6 @@ class Previous(ReleaseCase):
         self.assertEqual(self.us.state("stats/all"), {"visits": 1})
         self.assertEqual(entries(self.us, "/log")["entries"], merged)
 
-
-class Release05(ReleaseCase):
-    """This release neither merges as later ones do, nor stores copies of the lost writes."""
-    release = BY_VERSION["0.5.0"]
-
     def test_old_regions_accept_a_merge(self) -> None:
         self.start(programs=(self.old, self.old, PROGRAM))
         lost = self.lose_and_return()
@@ -729,31 +724,28 @@ class Release05(ReleaseCase):
         wait_for_progress("the copy of the list", lambda: len(imports(self.us, "?allRegions=true")["refused"]) == 2)
         self.assertCountEqual([item["eventId"] for item in imports(self.us, "?allRegions=true")["refused"]], lost)
 
-    def test_an_old_region_returns_and_its_list_outlasts_the_upgrade(self) -> None:
-        self.start(programs=(PROGRAM, PROGRAM, self.old))
+
+class Release06(ReleaseCase):
+    release = BY_VERSION["0.6.0"]
+
+    def test_a_merge_and_its_list_outlast_a_direct_upgrade(self) -> None:
+        self.start(programs=(self.old,) * 3)
         lost = self.lose_and_return()
-        self.switch(self.ap, PROGRAM)
+        for node in self.cluster:
+            node.stop()
+            node.program = PROGRAM
+        self.cluster.start()
+        self.wait_returned()
         self.assert_listed(lost)
         self.assert_merged(1, 2001)
+        wait_for_progress("the copy of the list", lambda: len(imports(self.us, "?allRegions=true")["refused"]) == 2)
         self.assertEqual(self.ap.call("DELETE", f"/forks/{lost[0].split('-')[0]}/refused").status, 204)
         self.assert_listed([])
 
-    def test_the_old_program_lists_what_an_unfinished_merge_has_left(self) -> None:
-        self.start(programs=(PROGRAM, self.old, PROGRAM))
-        self.network.isolate(self.ap.region)
-        visits = [event(f"stats/p{number}", increment("/n")) for number in range(100)]
-        for _ in range(50):
-            succeed(self.ap.call("POST", "/events", {"events": visits}))
-        self.suspend()
-        self.network.heal()
-        wait_for_progress("the first copy", lambda: self.eu.state("stats/p0"), every=0.001)
-        self.ap.kill()
-        self.ap.program = self.old
-        self.ap.start(wait=False)
-        self.wait_returned()
-        merged = sum(self.eu.state(f"stats/p{number}").get("n", 0) for number in range(100))
-        self.assertLessEqual(merged, 5000)
-        self.assertGreaterEqual(merged + imports(self.ap)["refusedCount"], 5000)
+
+class Release05(Release06):
+    """This release neither merges as later ones do, nor stores copies of the lost writes."""
+    release = BY_VERSION["0.5.0"]
 
 
 if __name__ == "__main__":

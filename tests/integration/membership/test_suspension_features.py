@@ -1,29 +1,26 @@
-"""Suspensions together with standbys, drains, shards and release 0.4, which need real processes.
+"""Suspensions together with standbys, drains and shards, which need real processes.
 
 usage: test_suspension_features.py GLOBALSTATE [TEST...]
 
-Each region has a hero whose home and gold are there. Release04 builds that release below the folder RELEASES_BUILD.
+Each region has a hero whose home and gold are there.
 """
 import itertools
 import os
-import signal
 import sys
 import time
 import unittest
 from collections import Counter
 from collections.abc import Iterable
-from pathlib import Path
 
 from support import splitting
 from support.builders import increment
-from support.cluster import REGIONS, Cluster, MixedNode, Node, assert_equal_digests, wait_replicated
+from support.cluster import REGIONS, Cluster, Node, assert_equal_digests, wait_replicated
 from support.players import put_schema, succeed
 from support.postgres import Postgres
-from support.releases import BY_VERSION
 from support.shard_cluster import id_in
 from support.standbys import SHORT_LEASE, add_process, start_active
 from support.suspensions import PATIENCE, wait_declared, wait_returned, wait_suspended
-from support.waits import wait_for, wait_for_progress
+from support.waits import wait_for_progress
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
 EU, US, AP = REGIONS
@@ -201,46 +198,6 @@ class Shards(unittest.TestCase):
         self.lose(US, first, heroes, second, neighbors)
         neighbors.spend(second[EU], AP)  # the first suspension's heir has passed these rights on in the split
         neighbors.check(*second)
-
-
-class Release04(unittest.TestCase):
-    def assert_refused(self, node: Node, region: str) -> None:
-        def refusal() -> dict[str, str]:
-            problem = node.call("POST", f"/peers/{region}/suspend").json
-            return {} if problem.get("code") == "suspension_refused" else problem  # the region is still reachable
-        problem = wait_for("a refusal", refusal, PATIENCE, every=0.2)
-        self.assertEqual(problem.get("code"), "region_too_old", problem)
-        self.assertIn(AP, problem["detail"])
-
-    def test_nothing_is_suspended_or_fenced_before_the_last_upgrade(self) -> None:
-        cluster = self.enterContext(Cluster(PROGRAM, start=False, node_type=MixedNode, **SETTINGS))
-        eu, us, old = cluster
-        old.program = str(BY_VERSION["0.4.0"].program(Path(os.environ["RELEASES_BUILD"])))
-        old.extra["GS_SUSPEND_AFTER"] = None  # release 0.4 rejects unknown settings
-        cluster.start()
-        heroes = Heroes(cluster)
-
-        us.send_signal(signal.SIGSTOP)
-        self.assert_refused(eu, US)
-        old.send_signal(signal.SIGSTOP)
-        time.sleep(PERIOD_SECONDS + 1)
-        self.assertEqual([eu.status()[name] for name in ("suspendAfterMs", "fenced", "suspension")], [0, False, None])
-        heroes.spend(eu, EU)
-        us.send_signal(signal.SIGCONT)
-        self.assert_refused(eu, AP)
-        self.assertEqual([eu.status()["suspension"], us.status()["suspension"]], [None, None])
-        old.send_signal(signal.SIGCONT)
-
-        old.stop()
-        old.program, old.extra = PROGRAM, {}
-        old.start()
-        wait_declared(*cluster)
-        old.kill()
-        wait_suspended(old, eu, us)
-        heroes.spend(us, AP)
-        old.start()
-        wait_returned(*cluster)
-        heroes.check(*cluster)
 
 
 if __name__ == "__main__":

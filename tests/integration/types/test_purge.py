@@ -1,19 +1,15 @@
 """List positions and removed members are purged once every region has applied their deletion, and no result changes.
 
 usage: test_purge.py GLOBALSTATE [CASE…]
-
-The case Previous runs the previous release, which it builds in the build folder of GLOBALSTATE.
 """
 import os
 import shutil
 import sys
 import unittest
-from pathlib import Path
 from typing import Any
 
 from support.builders import op
 from support.cluster import REGIONS, Cluster, Node, assert_equal_digests, assert_replicated
-from support.releases import BY_VERSION
 from support.waits import wait_for
 
 PROGRAM = sys.argv.pop(1)
@@ -21,10 +17,10 @@ HERO, PATH = "hero/ada", "/state/hero/ada"
 MOVES = 200
 
 
-class Base(unittest.TestCase):
-    def begin(self, node_type: type[Node] = Node) -> None:
-        self.cluster = self.enterContext(Cluster(PROGRAM, regions=REGIONS[:2], node_type=node_type,
-                                                 GS_ACK_INTERVAL="10", GS_START_WAIT="100"))
+class Current(unittest.TestCase):
+    def setUp(self) -> None:
+        self.cluster = self.enterContext(Cluster(PROGRAM, regions=REGIONS[:2], GS_ACK_INTERVAL="10",
+                                                 GS_START_WAIT="100"))
         self.eu, self.us = self.cluster
         self.cluster.wait_linked()
         self.cluster.wait_converged()
@@ -56,11 +52,6 @@ class Base(unittest.TestCase):
 
     def memory(self, node: Node) -> float:
         return float(node.metric("gs_aggregate_bytes"))
-
-
-class Current(Base):
-    def setUp(self) -> None:
-        self.begin()
 
     def test_a_hero_stops_growing_and_keeps_its_history(self) -> None:
         early = self.eu.write(HERO, op("set", "/name", value="Ada")).json
@@ -161,26 +152,6 @@ class Current(Base):
         self.assertLess(self.memory(self.eu), 900000)
         self.us.stop()
         self.us.start()
-        assert_equal_digests(*self.cluster)
-
-
-class Release04(Base):
-    def test_nothing_is_purged_until_all_regions_are_upgraded(self) -> None:
-        old = {REGIONS[1]: str(BY_VERSION["0.4.0"].program(Path(PROGRAM).resolve().parents[2]))}
-
-        class Mixed(Node):
-            def command(self) -> list[str]:
-                *guard, program, verb = super().command()
-                return [*guard, old.get(self.region, program), verb]
-
-        self.begin(Mixed)
-        self.grow_old(8)
-        assert_equal_digests(*self.cluster)
-        before = self.memory(self.eu)
-        self.us.stop()
-        old.clear()
-        self.us.start()
-        wait_for("a purge", lambda: self.move(1) and self.memory(self.eu) < before - 40000)
         assert_equal_digests(*self.cluster)
 
 

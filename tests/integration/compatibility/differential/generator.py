@@ -29,6 +29,7 @@ class Generator:
     def __init__(self, episode, rng, release):
         self.episode, self.rng, self.version = episode, rng, parse_version(release.version)[:2]
         self.has_0_4, self.has_0_6 = release.is_at_least("0.4.0"), release.is_at_least("0.6.0")
+        self.has_0_7 = release.is_at_least("0.7.0")
         self.etags = {id: ["0"] for id in IDS}
         # Each episode favors a few fields, so that its operations depend on each other.
         self.favorites = [rng.choice(("/board", "/chat", "/log", "/gems")), *rng.sample(sorted(FIELDS), 2)]
@@ -56,6 +57,8 @@ class Generator:
         schema = {"fields": fields, "access": access, "closed": bool(fields) and self.rng.random() < 0.2}
         if self.rng.random() < 0.7:
             schema["check"] = self.rng.choice((MIRROR, MIRROR_OF_UPDATES)) if self.has_0_4 else MIRROR
+        if self.has_0_7 and self.rng.random() < 0.3:
+            schema["expiry"] = "confirmed"
         return schema
 
     def vocabulary(self, id):

@@ -28,7 +28,7 @@ from support.releases import BY_VERSION, PREVIOUS, ROOT  # noqa: E402
 from support.run_seed import SEED  # noqa: E402
 
 PROGRAM, BUILD = (Path(sys.argv.pop(1)).resolve() for _ in range(2))
-V03, V04, V05 = BY_VERSION["0.3.0"], BY_VERSION["0.4.0"], BY_VERSION["0.5.0"]
+V03, V04, V05, V06 = (BY_VERSION[number] for number in ("0.3.0", "0.4.0", "0.5.0", "0.6.0"))
 EPISODES, EPISODES_MAX = 36, 200  # more than the first number run only until the floors are reached
 
 
@@ -104,6 +104,10 @@ class Previous(AgainstCurrent, TwoNodes):
         for script in dict.fromkeys(entry.example for entry in ALLOWED):
             with self.subTest(script.__name__):
                 self.play(script)
+
+
+class Release06(Previous):
+    old = V06
 
 
 class Release05(Previous):

@@ -21,7 +21,7 @@ from run import Run, Version  # noqa: E402
 from support.releases import BY_VERSION, PREVIOUS, VERSION, Release, parse_version  # noqa: E402
 
 PROGRAM, BUILD = (Path(sys.argv.pop(1)).resolve() for _ in range(2))
-V04, V05 = "0.4.0", "0.5.0"
+V04, V05, V06 = "0.4.0", "0.5.0", "0.6.0"
 
 
 def find_version(number):
@@ -107,6 +107,9 @@ class Kind:
     broken_by_0_5 = ()  # the programs of 0.4 that 0.5 broke, and that work again
     broken_by_0_6 = ()  # the programs of 0.5 that 0.6 broke, and that are still broken
 
+    def test_release_0_6(self):
+        compare_with_current(self.module, V06)
+
     def test_release_0_5(self):
         compare_with_current(self.module, V05, self.broken_by_0_6)
 
@@ -165,7 +168,7 @@ class Entries(unittest.TestCase):
         for entry in ALLOWANCES:
             with self.subTest(entry.reason):
                 self.assertIn(entry.kind, KINDS)
-                self.assertIn(entry.release, (V04, V05, PREVIOUS.version))
+                self.assertIn(entry.release, (V04, V05, V06, PREVIOUS.version))
                 self.assertIn({program.split("/")[0] for program in entry.programs}, [{name} for name in modules])
                 self.assertTrue(entry.like or entry.matches)
                 if entry.kind == CHOSEN:
