@@ -31,7 +31,6 @@ test('containers', python3, args: [files('containers.py'), globalstate_exe], sui
 test('image', python3, args: [files('containers.py'), '--build'], suite: 'image', timeout: 1800)
 # The manifests in real pods. The test is skipped unless Kubernetes' programs are installed.
 test('pods', python3, args: [files('pods.py'), globalstate_exe], suite: 'pods', timeout: 1800, is_parallel: false)
-add_test_setup('offline', exclude_suites: ['image', 'older', 'platforms', 'pods', 'upgrade'], is_default: true)
 
 # Shards: up.sh --shards, moving a shard under load, and the example of a trade between shards.
 foreach name : ['up_shards', 'move_shard', 'transfers']
