@@ -250,6 +250,7 @@ if get_option('b_sanitize') == 'none'
     ['live_overslept', files('live/test_live_overslept.py'), [], 240],
     ['alerts_of_troubles', files('monitoring/test_alerts.py'), [], 400],
     ['released', files('compatibility/test_released.py'), [], 300],
+    ['restorations', files('compatibility/test_restorations.py'), ['Archived'], 300],
     ['packed_events_upgraded', files('compatibility/test_packed_events.py'), ['UpgradedDatabase', 'PackedByRelease'], 300],
     ['publication', files('compatibility/test_publication.py'), [], 400],
     ['wan', files('replication/test_wan.py'), [wan_router], 300],
@@ -283,6 +284,7 @@ release_tests = {
   'upgrade': [
     ['upgrade', upgrade_script, [build_root, 'FromPrevious']],
     ['return_upgrade', files('membership/test_return.py'), ['Previous']],
+    ['restorations_upgrade', files('compatibility/test_restorations.py'), [build_root, 'Previous']],
     ['differential', differential_script, [build_root, 'Previous']],
     ['programs_lua', programs_script, [build_root, 'Previous.test_stored_lua', 'Entries']],
     ['programs_folders', programs_script, [build_root, 'Previous.test_folders']],

@@ -1,6 +1,6 @@
 /* Expiry between regions: scenes in which one race is staged to the millisecond, and seeded worlds in which sessions
  * are written, expire and are created again under partitions, restarts and clocks that differ. Most of them also run
- * beside a region of 0.6, where regions delete without an announcement and restore afterward.
+ * with regions that delete without an announcement and restore afterward, as earlier releases did.
  *
  * usage: test_expiry [WORLDS [FIRST_SEED]] */
 #include "node/core/closing/private.h"
@@ -48,6 +48,23 @@ enum { OLD_WRITES = sizeof old_writes / sizeof old_writes[0], WITHOUT_RIGHTS = O
 static uint64_t world_count = 40;
 static uint64_t first_seed = 1;
 
+/* Which regions delete without an announcement, like every region of 0.6, and one of 0.7 in a staged launch. */
+static enum style {
+    ANNOUNCING, /* none */
+    DIRECT,     /* all */
+    UPGRADED,   /* all, until they are stopped and upgraded before the partitions end */
+    MIXED       /* only region A */
+} style;
+static const struct sim_world *running; /* for MIXED */
+
+bool __real_gs_expiry_has_others(const struct gs_core *core);
+bool __wrap_gs_expiry_has_others(const struct gs_core *core);
+
+bool __wrap_gs_expiry_has_others(const struct gs_core *core) {
+    const bool announces = style == ANNOUNCING || (style == MIXED && core != running->nodes[A].core);
+    return announces && __real_gs_expiry_has_others(core);
+}
+
 static int open_warm(void **state) {
     *state = sim_sessions_open(7, NODES, false);
     return 0;
@@ -58,18 +75,18 @@ static int open_cold(void **state) {
     return 0;
 }
 
-static int open_warm_0_6(void **state) {
-    sim_forms_has_0_6 = true;
+static int open_warm_direct(void **state) {
+    style = DIRECT;
     return open_warm(state);
 }
 
-static int open_cold_0_6(void **state) {
-    sim_forms_has_0_6 = true;
+static int open_cold_direct(void **state) {
+    style = DIRECT;
     return open_cold(state);
 }
 
 static int close_world(void **state) {
-    sim_forms_has_0_6 = false;
+    style = ANNOUNCING;
     sim_sessions_close(*state);
     return 0;
 }
@@ -100,6 +117,13 @@ static void repair(struct sim_world *world, uint32_t ms) {
 }
 
 static void settle(struct sim_world *world) {
+    if (style == UPGRADED) {
+        style = ANNOUNCING;
+        for (uint32_t i = 0; i < world->plan.nodes; i++) {
+            sim_sessions_restart(world, i);
+            repair(world, (uint32_t)sim_below(&world->rng, 10000));
+        }
+    }
     sim_heal(world);
     repair(world, 15000);
     sim_sessions_settle(world);
@@ -204,7 +228,7 @@ static void test_a_write_that_did_not_know_the_time(void **state) {
     uint64_t at_ms = create(world);
     accept_write(world, B, "[{'op':'set','path':'/score','value':7}]");
     run_to(world, at_ms + 10000);
-    assert_settles_to(world, sim_forms_has_0_6 ? "{'score':7}" : "");
+    assert_settles_to(world, style == DIRECT ? "{'score':7}" : "");
 }
 
 /* The deletion also removes the time that the writer knew, so a write that stayed would never expire. */
@@ -297,7 +321,27 @@ static void test_a_restoration_waits_until_all_regions_have_the_postponement(voi
     accept_write(world, C, "[{'op':'increment','path':'/n','by':1}]");
     sim_set_links(world, &world->nodes[B], 1U << A, false);
     repair(world, 15000);
-    assert_settles_to(world, sim_forms_has_0_6 ? "{'n':1,'score':7}" : "{'n':1}");
+    assert_settles_to(world, style == DIRECT ? "{'n':1,'score':7}" : "{'n':1}");
+}
+
+/* Region C is upgraded first, and announces the expiry. Its clock is behind when it deletes its own late write. */
+static void test_an_announcement_after_the_upgrade_prevents_no_restoration(void **state) {
+    struct sim_world *world = *state;
+    world->nodes[A].clock_offset_ms += 25000;
+    sim_run(world, 10000);
+    const uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, A, true);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, B, "[{'op':'expire','inSeconds':3600}]");
+    accept_write(world, C, "[{'op':'set','path':'/score','value':7}]");
+    world->nodes[A].paused_until_ms = world->now_ms + TTL_MS + 30000;
+    running = world;
+    style = MIXED;
+    run_to(world, at_ms + 35000);
+    style = ANNOUNCING;
+    sim_set_links(world, &world->nodes[C], 1U << A, false);
+    sim_run(world, 3000);
+    assert_settles_to(world, "{'old-user':'ada','score':7}");
 }
 
 /* Region B finds only its postponed time after the deletion, and removes it while region A restores the session. */
@@ -601,21 +645,6 @@ static void test_a_reuse_spares_a_session_that_followed_a_deletion(void **state)
     assert_settles_to(world, "{'n':1,'score':7}");
 }
 
-/* The merge may run after an upgrade, but the deletions that it meets are those of the earlier level. */
-static void test_a_return_records_whether_regions_announced(void **state) {
-    struct sim_world *world = *state;
-    create(world);
-    for (uint32_t i = 0; i < NODES; i++) {
-        struct gs_core *core = world->nodes[i].core;
-        struct gs_update update = {0};
-        assert_int_equal(gs_expiry_list_save(core, &update), 0);
-        const struct gs_slice note = gs_slice_make(update.notes[0].bytes.bytes, update.notes[0].bytes.length);
-        assert_int_equal(gs_expiry_list_recover(core, GS_NOTE_EXPIRING, note), 0);
-        assert_int_equal(gs_expiry_list_has_announcements(core), !sim_forms_has_0_6);
-        gs_update_clear(&update);
-    }
-}
-
 static void test_a_write_awaits_a_renewal_that_is_on_its_way(void **state) {
     struct sim_world *world = *state;
     const uint64_t at_ms = create(world);
@@ -870,7 +899,7 @@ static void test_seeded_worlds(void **state) {
     struct sim_tally sum = {0};
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + world_count; seed++) {
-        sim_forms_has_0_6 = seed / 4 % 2 == 0;
+        style = seed / 4 % 2 == 0 ? DIRECT : ANNOUNCING;
         run_world(sim_sessions_open_seeded(seed, 2 + (uint32_t)(seed % 3)), &sum);
     }
     const struct sim_counts *unseen = &sum.checks[SIM_CHECK_EXPIRED_UNSEEN];
@@ -907,6 +936,9 @@ static uint32_t run_postponing_world(struct sim_world *world) {
         }
         if (i == 0) {
             sim_sessions_isolate(world, node, true);
+        } else if (style == MIXED && node == A && world->plan.nodes > 2 &&
+                   sim_session_read(world, A, models[chosen].id).is_expired) {
+            continue; /* For a write, 0.7 would delete an announced session without awaiting a third region. */
         } else if (sim_chance(&world->rng, 25)) {
             is_postponed[chosen] |= sim_session_write(world, node, models[chosen].id, postponements[i % 2]) == 0;
         } else {
@@ -933,28 +965,33 @@ static uint32_t run_postponing_world(struct sim_world *world) {
 }
 
 static void test_seeded_postponements(void **state) {
-    uint32_t restored = 0;
     (void)state;
-    sim_forms_has_0_6 = true;
-    for (uint64_t seed = first_seed; seed < first_seed + world_count / 2; seed++) {
-        restored += run_postponing_world(sim_sessions_open_seeded(seed, 2 + (uint32_t)(seed % 3)));
+    for (enum style each = DIRECT; each <= MIXED; each++) {
+        uint32_t restored = 0;
+        for (uint64_t seed = first_seed; seed < first_seed + world_count / (each == DIRECT ? 2 : 4); seed++) {
+            style = DIRECT;
+            struct sim_world *world = sim_sessions_open_seeded(seed, 2 + (uint32_t)(seed % 3));
+            running = world;
+            style = each;
+            restored += run_postponing_world(world);
+        }
+        print_message("%u sessions were restored\n", restored);
+        assert_true(restored >= world_count / (each == DIRECT ? 8 : 40));
     }
-    print_message("%u sessions were restored\n", restored);
-    assert_true(restored >= world_count / 8);
 }
 
 /* A region whose clock is behind deletes its own late write before it applies another region's deletion. */
 static void test_no_deletion_is_stamped_before_the_expiry(void **state) {
     struct sim_tally tally = {0};
     (void)state;
-    sim_forms_has_0_6 = true;
+    style = DIRECT;
     run_world(sim_sessions_open(7654, 3, false), &tally);
 }
 
 /* A checkpoint and a crash follow the postponement, before the validator has seen it. */
 static void test_a_checkpoint_forgets_no_postponement(void **state) {
     (void)state;
-    sim_forms_has_0_6 = true;
+    style = DIRECT;
     assert_true(run_postponing_world(sim_sessions_open(7179, 2, false)) > 0);
 }
 
@@ -962,46 +999,46 @@ static void test_a_checkpoint_forgets_no_postponement(void **state) {
     cmocka_unit_test_setup_teardown(test, open_warm, close_world), \
         cmocka_unit_test_setup_teardown(test, open_cold, close_world)
 
-#define BESIDE_0_6(test)                                               \
-    cmocka_unit_test_setup_teardown(test, open_warm_0_6, close_world), \
-        cmocka_unit_test_setup_teardown(test, open_cold_0_6, close_world)
-#define AT_BOTH_LEVELS(test) WARM_AND_COLD(test), BESIDE_0_6(test)
+#define UNANNOUNCED(test)                                                 \
+    cmocka_unit_test_setup_teardown(test, open_warm_direct, close_world), \
+        cmocka_unit_test_setup_teardown(test, open_cold_direct, close_world)
+#define IN_BOTH_STYLES(test) WARM_AND_COLD(test), UNANNOUNCED(test)
 
 int main(int argc, char **argv) {
     const struct CMUnitTest tests[] = {
-        AT_BOTH_LEVELS(test_it_is_gone_before_the_deletion_arrives),
-        AT_BOTH_LEVELS(test_a_new_session_survives_every_pending_deletion),
-        AT_BOTH_LEVELS(test_the_writer_deletes_its_own_late_writes),
-        AT_BOTH_LEVELS(test_a_late_write_is_never_seen),
-        AT_BOTH_LEVELS(test_a_write_that_did_not_know_the_time),
-        AT_BOTH_LEVELS(test_a_write_ends_with_a_time_that_was_brought_forward),
-        AT_BOTH_LEVELS(test_a_concurrent_postponement_stays),
-        AT_BOTH_LEVELS(test_a_postponement_with_a_late_timestamp),
-        AT_BOTH_LEVELS(test_a_postponement_overwrites_no_later_write),
-        AT_BOTH_LEVELS(test_a_cancellation_undoes_no_later_deletion),
-        AT_BOTH_LEVELS(test_a_postponement_shortens_no_later_time),
-        BESIDE_0_6(test_the_removal_of_a_leftover_time_undoes_no_restoration),
-        AT_BOTH_LEVELS(test_a_restoration_waits_until_all_regions_have_the_postponement),
-        BESIDE_0_6(test_a_session_that_is_created_before_the_restoration_stays_new),
-        cmocka_unit_test_setup_teardown(test_a_postponement_from_a_long_partition, open_warm_0_6, close_world),
-        BESIDE_0_6(test_a_restoration_doubles_no_amount_that_was_set_again),
-        BESIDE_0_6(test_a_restoration_yields_to_a_concurrent_time),
-        BESIDE_0_6(test_a_restoration_yields_to_a_session_without_a_time),
-        AT_BOTH_LEVELS(test_a_rollback_also_cancels_the_duplicates_of_a_deletion),
-        BESIDE_0_6(test_a_time_that_a_deletion_removed_does_not_return),
-        AT_BOTH_LEVELS(test_an_expired_postponement_spares_the_new_session),
-        AT_BOTH_LEVELS(test_a_restarted_region_hears_of_a_postponement_before_it_deletes),
-        AT_BOTH_LEVELS(test_a_new_counter_inherits_no_rights),
-        AT_BOTH_LEVELS(test_spent_rights_cause_no_second_deletion),
-        AT_BOTH_LEVELS(test_rights_of_an_unreachable_region_stay_hidden),
-        AT_BOTH_LEVELS(test_a_new_counter_waits_for_the_rights_of_a_stalled_region),
-        AT_BOTH_LEVELS(test_a_new_counter_inherits_no_late_grant),
-        AT_BOTH_LEVELS(test_a_wrong_clock_hides_nothing_once_it_is_known),
-        AT_BOTH_LEVELS(test_a_clock_that_is_set_back_shows_it_again),
+        IN_BOTH_STYLES(test_it_is_gone_before_the_deletion_arrives),
+        IN_BOTH_STYLES(test_a_new_session_survives_every_pending_deletion),
+        IN_BOTH_STYLES(test_the_writer_deletes_its_own_late_writes),
+        IN_BOTH_STYLES(test_a_late_write_is_never_seen),
+        IN_BOTH_STYLES(test_a_write_that_did_not_know_the_time),
+        IN_BOTH_STYLES(test_a_write_ends_with_a_time_that_was_brought_forward),
+        IN_BOTH_STYLES(test_a_concurrent_postponement_stays),
+        IN_BOTH_STYLES(test_a_postponement_with_a_late_timestamp),
+        IN_BOTH_STYLES(test_a_postponement_overwrites_no_later_write),
+        IN_BOTH_STYLES(test_a_cancellation_undoes_no_later_deletion),
+        IN_BOTH_STYLES(test_a_postponement_shortens_no_later_time),
+        UNANNOUNCED(test_an_announcement_after_the_upgrade_prevents_no_restoration),
+        UNANNOUNCED(test_the_removal_of_a_leftover_time_undoes_no_restoration),
+        IN_BOTH_STYLES(test_a_restoration_waits_until_all_regions_have_the_postponement),
+        UNANNOUNCED(test_a_session_that_is_created_before_the_restoration_stays_new),
+        cmocka_unit_test_setup_teardown(test_a_postponement_from_a_long_partition, open_warm_direct, close_world),
+        UNANNOUNCED(test_a_restoration_doubles_no_amount_that_was_set_again),
+        UNANNOUNCED(test_a_restoration_yields_to_a_concurrent_time),
+        UNANNOUNCED(test_a_restoration_yields_to_a_session_without_a_time),
+        IN_BOTH_STYLES(test_a_rollback_also_cancels_the_duplicates_of_a_deletion),
+        UNANNOUNCED(test_a_time_that_a_deletion_removed_does_not_return),
+        IN_BOTH_STYLES(test_an_expired_postponement_spares_the_new_session),
+        IN_BOTH_STYLES(test_a_restarted_region_hears_of_a_postponement_before_it_deletes),
+        IN_BOTH_STYLES(test_a_new_counter_inherits_no_rights),
+        IN_BOTH_STYLES(test_spent_rights_cause_no_second_deletion),
+        IN_BOTH_STYLES(test_rights_of_an_unreachable_region_stay_hidden),
+        IN_BOTH_STYLES(test_a_new_counter_waits_for_the_rights_of_a_stalled_region),
+        IN_BOTH_STYLES(test_a_new_counter_inherits_no_late_grant),
+        IN_BOTH_STYLES(test_a_wrong_clock_hides_nothing_once_it_is_known),
+        IN_BOTH_STYLES(test_a_clock_that_is_set_back_shows_it_again),
         WARM_AND_COLD(test_a_restart_forgets_no_reuse),
         WARM_AND_COLD(test_a_reused_id_inherits_nothing_of_a_renewal),
         WARM_AND_COLD(test_a_reuse_spares_a_session_that_followed_a_deletion),
-        AT_BOTH_LEVELS(test_a_return_records_whether_regions_announced),
         WARM_AND_COLD(test_a_write_awaits_a_renewal_that_is_on_its_way),
         WARM_AND_COLD(test_a_fast_clock_ends_no_session_of_another_region),
         WARM_AND_COLD(test_a_fragment_of_a_deleted_session_expires),

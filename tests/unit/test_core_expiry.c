@@ -1,6 +1,7 @@
 /* Aggregates that end: who deletes them, when, and what may come in between. */
 #include "tests/unit/core_fixture.h"
 
+#include "node/core/peers/forms.h"
 #include "node/core/state/expiry.h"
 #include "node/core/storage.h"
 
@@ -92,8 +93,10 @@ static void test_others_wait_for_who_set_it(void **state) {
     pass(fixture, left_ms);
     pass(fixture, GS_EXPIRY_SLOT_MS - 1);
     assert_shows(fixture, "a", "{'n':1}");
+    assert_int_equal(scheduled(fixture), 1);
     pass(fixture, (CORE_AUTHORS - 1) * GS_EXPIRY_SLOT_MS + 1);
-    assert_gone(fixture, "a");
+    const struct gs_cell *cell = gs_cell_find(fixture->core, gs_slice_make("t", 1), gs_slice_make("a", 1));
+    assert_true(cell->announced && cell->awaits_acks);
     assert_int_equal(scheduled(fixture), 0);
 }
 
@@ -144,6 +147,35 @@ static void test_a_large_one_goes_in_parts(void **state) {
     assert_int_equal(scheduled(fixture), 0);
 }
 
+static bool records_announcements(struct core_fixture *fixture) {
+    struct gs_update update = {0};
+    fixture->core->expiries->list.length = 0;
+    assert_int_equal(gs_expiry_list_save(fixture->core, &update), 0);
+    const struct gs_slice note = gs_slice_make(update.notes[0].bytes.bytes, update.notes[0].bytes.length);
+    assert_int_equal(gs_expiry_list_recover(fixture->core, GS_NOTE_EXPIRING, note), 0);
+    gs_update_clear(&update);
+    return gs_expiry_list_has_announcements(fixture->core);
+}
+
+/* The merge may run after an upgrade, but the deletions that it meets are those of the earlier release. */
+static void test_a_return_records_whether_regions_announced(void **state) {
+    enum { LEVEL_OF_0_6 = 32, LEVEL_OF_0_7 = 33 };
+    struct core_fixture *fixture = *state;
+    gs_core_free(fixture->core);
+    fixture->config.version = "9.0";
+    fixture->config.reads = GS_FORM_NEWEST;
+    assert_int_equal(gs_core_new(&fixture->config, &fixture->core), 0);
+    assert_int_equal(core_start(fixture), 0);
+    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
+        core_link(fixture, i, NULL, 0);
+        core_declare(fixture, i, i == 0 ? LEVEL_OF_0_6 : LEVEL_OF_0_7);
+    }
+    core_write(fixture, "a", "[{'op':'set','path':'/n','value':1},{'op':'expire','inSeconds':10}]");
+    assert_false(records_announcements(fixture));
+    core_declare(fixture, 0, LEVEL_OF_0_7);
+    assert_true(records_announcements(fixture));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_each_ends_in_its_turn, core_setup_caught_up, core_teardown),
@@ -153,6 +185,7 @@ int main(void) {
                                         core_teardown),
         cmocka_unit_test_setup_teardown(test_a_moment_alone_goes, core_setup_caught_up, core_teardown),
         cmocka_unit_test_setup_teardown(test_a_large_one_goes_in_parts, core_setup_caught_up, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_return_records_whether_regions_announced, core_setup, core_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,8 +8,6 @@
 #include "node/core/forks/merge.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
-#include "node/core/peers/forms.h"
-#include "node/core/peers/joining.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
@@ -44,12 +42,7 @@ enum {
 };
 
 bool gs_expiry_needs_acks(const struct gs_core *core, struct gs_slice type) {
-    bool has_others = false;
-    for (uint32_t i = 0; i < core->config.trust->count && !has_others; i++) {
-        has_others = gs_joining_counts(core, &core->config.trust->entries[i]);
-    }
-    return has_others && gs_home_step_of(core, type) != GS_HOME_OWNED &&
-           gs_forms_may_write(core, GS_FORM_ANNOUNCEMENTS);
+    return gs_expiry_has_others(core) && gs_home_step_of(core, type) != GS_HOME_OWNED;
 }
 
 void gs_expiry_start(struct gs_core *core) {
@@ -184,8 +177,7 @@ int gs_expiry_declare_merge(struct gs_core *core) {
     static const uint8_t yes[] = {0xc3}; /* true, in MessagePack */
     const gs_public_key *own = &core->config.keys.public_key;
     const bool is_pending = gs_merge_is_pending(core);
-    if (!(is_pending || core->expiries->acks.must_retract) || core->config.reads < GS_FORM_ANNOUNCEMENTS ||
-        !gs_writer_may(core, GS_WRITER_ACKS)) {
+    if (!(is_pending || core->expiries->acks.must_retract) || !gs_writer_may(core, GS_WRITER_ACKS)) {
         return 0;
     }
     const bool is_declared = gs_expiry_member_is_merging(core, own);

@@ -11,9 +11,9 @@
  * 3. A region *deletes* the aggregate when every member has acknowledged all of its events (expiry_acks.h). Every
  *    renewal has then arrived.
  *
- * A home or the only region has every renewal, and skips the announcement. So do all regions while one of them lacks
- * the feature level. A write that reuses the id deletes the aggregate early (write/write_expired.h), and
- * expiry_races.h handles the writes that are concurrent with an early deletion.
+ * A home or the only region has every renewal, and skips the announcement. A key without events is not awaited, so a
+ * region that has never started delays nothing. A write that reuses the id deletes the aggregate early
+ * (write/write_expired.h), and expiry_races.h handles the writes that are concurrent with an early deletion.
  *
  * Only the holder of a bounded counter's rights can spend them, so a deletion may leave rights of other regions behind.
  * The aggregate stays hidden while nothing else is left, and cannot be created again until then. */
@@ -122,7 +122,7 @@ bool gs_expiry_list_has_announcements(const struct gs_core *core);
 bool gs_expiry_list_is_replaced(const struct gs_core *core, const struct gs_cell *cell);
 
 /* The following functions announce and delete expired aggregates (expiry.c). */
-/* True if aggregates of the type can be renewed in other regions, all of which support announcements. */
+/* True if aggregates of the type can be renewed in other regions. */
 bool gs_expiry_needs_acks(const struct gs_core *core, struct gs_slice type);
 /* Delays the deletion of expired aggregates after startup, so that peers can first deliver writes that postpone an
  * expiry. */

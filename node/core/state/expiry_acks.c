@@ -20,6 +20,19 @@ enum {
     SLOTS_PER_SKEW = 16, /* slots per allowed clock skew, so that the last region is still in time */
 };
 
+/* The stable vector ignores a key without events too, even if it is not pending. */
+static bool is_awaited(const struct gs_core *core, const struct gs_trust_entry *trusted) {
+    return gs_stable_counts(core, trusted) && gs_joining_has_written(core, &trusted->key);
+}
+
+bool gs_expiry_has_others(const struct gs_core *core) {
+    bool has_others = false;
+    for (uint32_t i = 0; i < core->config.trust->count && !has_others; i++) {
+        has_others = is_awaited(core, &core->config.trust->entries[i]);
+    }
+    return has_others;
+}
+
 bool gs_expiry_is_confirmed(const struct gs_core *core, struct gs_slice type) {
     const struct gs_rules *rules = gs_rules_find(core, type);
     return rules != NULL && rules->confirms_expiry;
@@ -140,7 +153,7 @@ static bool is_acknowledged_by(const struct gs_core *core, const struct gs_cell 
 const char *gs_expiry_find_awaited(const struct gs_core *core, const struct gs_cell *cell, bool only_reachable) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (gs_joining_counts(core, trusted) && (!only_reachable || gs_relay_reaches(core, &trusted->key)) &&
+        if (is_awaited(core, trusted) && (!only_reachable || gs_relay_reaches(core, &trusted->key)) &&
             !is_acknowledged_by(core, cell, &trusted->key)) {
             return trusted->region;
         }

@@ -2,7 +2,8 @@
 #include "gossip/bytes.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/merge.h"
-#include "node/core/peers/forms.h"
+#include "node/core/peers/joining.h"
+#include "node/core/peers/members.h"
 #include "node/core/replica.h"
 #include "node/core/state/expiry_tombstones.h"
 #include "node/core/state/private.h"
@@ -20,8 +21,28 @@ static int compare(const void *a, const void *b) {
 /* The hash includes a version: that of the remains, 0 for an expiry time, or this one for a reused id. */
 #define REPLACED UINT64_MAX
 
-/* This entry says that all members supported announcements when the list of expiry times was saved. */
+/* This entry says that all members announced expiries when this region was suspended. */
 static const uint8_t level_entry[ENTRY_BYTES];
+
+enum { ANNOUNCING_LEVEL = 33 };
+
+/* This reads the stored declarations, because the suspension may have begun under a release before 0.7. */
+static bool did_all_announce(const struct gs_core *core) {
+    struct gs_buffer value = {0};
+    bool did = true;
+    for (uint32_t i = 0; i < core->config.trust->count && did; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        if (gs_joining_counts(core, trusted) ||
+            memcmp(&trusted->key, &core->config.keys.public_key, sizeof trusted->key) == 0) {
+            const struct gs_slice level = gs_member_field(core, &trusted->key, "reads", &value);
+            struct gs_reader reader;
+            gs_reader_init(&reader, level.bytes, level.length);
+            did = gs_read_uint(&reader) >= ANNOUNCING_LEVEL;
+        }
+    }
+    gs_buffer_close(&value);
+    return did;
+}
 
 static void write_entry(const struct gs_cell *cell, uint64_t version, uint64_t ms, struct gs_buffer *out) {
     uint8_t entry[ENTRY_BYTES];
@@ -74,9 +95,7 @@ int gs_expiry_list_save(struct gs_core *core, struct gs_update *update) {
         gs_buffer_append(&times, known->bytes, known->length < LIST_BYTES_MAX ? known->length : LIST_BYTES_MAX);
     }
     gs_expiry_list_write(core, false, &times);
-    if (times.length > 0 && !(gs_merge_is_pending(core) && known->length > 0) &&
-        gs_forms_may_write(core, GS_FORM_ANNOUNCEMENTS) &&
-        gs_forms_may_send(core, &core->config.keys.public_key, GS_FORM_ANNOUNCEMENTS)) {
+    if (times.length > 0 && !(gs_merge_is_pending(core) && known->length > 0) && did_all_announce(core)) {
         gs_buffer_append(&times, level_entry, sizeof level_entry);
     }
     return gs_update_note(update, GS_NOTE_EXPIRING, &times);

@@ -263,7 +263,12 @@ static int precede(struct gs_core *core, struct gs_cell *cell, const struct gs_b
     }
     /* Other regions remove late writes only for a deletion that is stamped at or after the expiry time (`agrees`). */
     gs_clocks_advance_to(core, expiry.at_ms);
-    int error = needed == DELETION ? gs_expiry_delete_late(core, cell, NULL, is_silent || expiry.is_announced)
+    /* That deletion had no announcement, so a restoration may follow. A silent or earlier deletion would prevent it. */
+    if (expiry.is_reported) {
+        gs_clocks_advance_to(core, gs_hlc_ms(event->clock) + 1);
+    }
+    const bool is_confirmed = expiry.is_announced && !expiry.is_reported;
+    int error = needed == DELETION ? gs_expiry_delete_late(core, cell, NULL, is_silent || is_confirmed)
                                    : spend_share(core, cell);
     if (error == 0 && needed == DELETION && is_silent && cell->has_tombstone) {
         gs_tombstone_queue(core, gs_tombstone_find(core, cell));

@@ -1,5 +1,5 @@
 /* Writes that are concurrent with the deletion of an expired aggregate. They exist only if a write has reused the id
- * before all members had acknowledged the expiry, or while a region does not support announcements (expiry.h).
+ * before all members had acknowledged the expiry, or if the deletion had no announcement (expiry_restoration.h).
  *
  * A deletion removes only what its region had applied, and it removes the expiry time too. A concurrent write would
  * therefore stay for ever. If its region knew the expiry time, further deletions remove it.

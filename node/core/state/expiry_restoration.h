@@ -1,5 +1,8 @@
 /* Queues the automatic restoration of a renewed aggregate (node/verdicts/postponement.h). It follows only a deletion
- * without an announcement, so it is needed only while a region runs 0.6.
+ * without an announcement, so it finishes what earlier releases have begun: 0.3 to 0.6 never announced an expiry, and
+ * 0.7 did not while a trusted region had not declared its level. Their deletion and the renewal can still be in
+ * different stores after an upgrade. This version writes such a deletion only in a home, or before it has an event of
+ * any other region.
  *
  * Call these functions before the delta is applied. They return 0 or GS_ENOMEM. */
 #ifndef GS_NODE_CORE_STATE_EXPIRY_RESTORATION_H
