@@ -187,6 +187,10 @@ static int read_body(struct gs_reader *reader, uint32_t length, struct gs_messag
     case GS_MESSAGE_CREDIT:
         message->credit = gs_read_u32(reader, GS_CREDIT_PARTS);
         return length == 2 && message->credit > 0 ? reader->error : gs_reader_fail(reader, GS_EFORMAT);
+    case GS_MESSAGE_LEVELS:
+        message->level = gs_read_u32(reader, UINT32_MAX);
+        message->oldest_level = gs_read_u32(reader, message->level);
+        return length == 3 && message->oldest_level > 0 ? reader->error : gs_reader_fail(reader, GS_EFORMAT);
     case GS_MESSAGE_COMPARE:
         message->compare = gs_read_bin(reader, GS_MESSAGE_BYTES_MAX);
         return length == 2 ? reader->error : gs_reader_fail(reader, GS_EFORMAT);
@@ -427,6 +431,13 @@ void gs_message_write_packed(size_t size, struct gs_slice frame, struct gs_buffe
     gs_write_uint(out, GS_MESSAGE_PACKED);
     gs_write_uint(out, size);
     gs_write_bin(out, frame.bytes, frame.length);
+}
+
+void gs_message_write_levels(uint32_t level, uint32_t oldest_level, struct gs_buffer *out) {
+    gs_write_array(out, 3);
+    gs_write_uint(out, GS_MESSAGE_LEVELS);
+    gs_write_uint(out, level);
+    gs_write_uint(out, oldest_level);
 }
 
 void gs_message_write_credit(uint32_t parts, struct gs_buffer *out) {

@@ -37,7 +37,8 @@ enum gs_message_kind {
     GS_MESSAGE_LEASE = 25,    /* a lease, requested or granted; GS_FORM_SUSPENSIONS */
     GS_MESSAGE_DISMISSAL = 26, /* the receiver's key has ended; GS_FORM_RELAYS */
     GS_MESSAGE_LOST = 27,      /* the lists of writes that suspensions have lost; GS_FORM_LOST_COPIES */
-    GS_MESSAGE_NEWEST = GS_MESSAGE_LOST
+    GS_MESSAGE_LEVELS = 28,    /* the feature levels of the sender, and of the oldest peer that it admits */
+    GS_MESSAGE_NEWEST = GS_MESSAGE_LEVELS
 };
 
 /* Parts of an answer that may be on their way, or not stored, at a time; a vector that wants grants as many. */
@@ -74,6 +75,7 @@ struct gs_spared {
 struct gs_message {
     enum gs_message_kind kind;
     uint32_t credit;                 /* credit: parts, 1 to GS_CREDIT_PARTS */
+    uint32_t level, oldest_level;    /* levels: 1 ≤ oldest_level ≤ level */
     enum gs_vector_want want;        /* vector */
     struct gs_vector vector;         /* vector, dismissal: owned by the message */
     bool is_final;                   /* dismissal: `vector` has the final events of the receiver's key */
@@ -125,6 +127,7 @@ void gs_message_write_compare(struct gs_slice body, struct gs_buffer *out);
 void gs_message_write_lost(struct gs_slice body, struct gs_buffer *out);
 /* `frame`: zstd, of an encoded answer of `size` bytes. */
 void gs_message_write_packed(size_t size, struct gs_slice frame, struct gs_buffer *out);
+void gs_message_write_levels(uint32_t level, uint32_t oldest_level, struct gs_buffer *out);
 void gs_message_write_credit(uint32_t parts, struct gs_buffer *out);
 void gs_message_write_ping(bool pong, uint64_t time_ms, struct gs_buffer *out);
 

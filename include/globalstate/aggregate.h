@@ -53,8 +53,7 @@ struct gs_stamp {
      * over all that they hold of its counter, by changes before its own. */
     const gs_origin *takes_from;
     uint32_t takes_count;
-    /* Somebody cannot read such grants: what a schema lets a bounded counter begin with is added by each who makes it.
-     */
+    /* Nobody could draw a grant: what a schema lets a bounded counter begin with is added by each who makes it. */
     bool adds_initial;
     /* With `draws`: an op may also use the rights of other origins, up to the counter's whole value. The delta shows
      * what a writer with all rights would write. It is only for such a rehearsal, and no replica may apply it. */

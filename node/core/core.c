@@ -27,6 +27,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/links.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/paths.h"
 #include "node/core/peers/removal_time.h"
@@ -146,7 +147,7 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
     case GS_CORE_COMMAND:
         return gs_commands_run_queue(core, event, update);
     case GS_CORE_PEER_UP:
-        return gs_sync_peer_up(core, event, update);
+        return gs_links_up(core, event, update);
     case GS_CORE_PEER_DOWN:
         gs_sync_peer_down(core, event->peer.peer, event->peer.replaced);
         return 0;

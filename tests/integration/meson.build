@@ -222,6 +222,7 @@ process_tests = [
   ['old_backup', files('storage/test_old_backup.py'), [], 300],
   ['drain', files('ownership/test_drain.py'), [], 300],
   ['suspend', files('membership/test_suspend.py'), [], 300],
+  ['staged_launch', files('membership/test_staged_launch.py'), [], 300],
   ['confirm_disk', files('membership/test_confirm_disk.py'), [], 300],
   ['left_behind', files('replication/test_left_behind.py'), [], 300],
   ['successor_identity', files('standby/test_successor_identity.py'), [], 600],
@@ -283,6 +284,7 @@ programs_script = files('compatibility/differential/programs/test_programs.py')
 release_tests = {
   'upgrade': [
     ['upgrade', upgrade_script, [build_root, 'FromPrevious']],
+    ['admission', files('compatibility/test_admission.py'), [build_root, 'Previous']],
     ['return_upgrade', files('membership/test_return.py'), ['Previous']],
     ['restorations_upgrade', files('compatibility/test_restorations.py'), [build_root, 'Previous']],
     ['differential', differential_script, [build_root, 'Previous']],
@@ -293,6 +295,7 @@ release_tests = {
     ['programs_clients', programs_script, [build_root, 'Previous.test_clients']],
   ],
   'older': [
+    ['admission_rejected', files('compatibility/test_admission.py'), [build_root, 'Rejected']],
     ['upgrade_from_0_6', upgrade_script, [build_root, 'From06']],
     ['upgrade_from_0_5', upgrade_script, [build_root, 'From05']],
     ['upgrade_from_0_4', upgrade_script, [build_root, 'From04']],

@@ -34,7 +34,7 @@ def formats(version: Version) -> Iterator[str]:
     for path in version.source.glob("node/**/*.h"):
         for levels in re.findall(r"enum gs_form \{(.*?)\};", path.read_text(encoding="utf-8"), re.S):
             for name, number in re.findall(r"^ +GS_FORM_(\w+)(?: = (\w+))?", levels, re.M):
-                if name != "NEWEST":
+                if name not in ("OLDEST_PEER", "NEWEST"):
                     yield f"feature level {number} is {name}"
 
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from facts import HERE, Version, output
 from record import lines_of, recorded
-from support.releases import RELEASES, ROOT, VERSION, parse_version
+from support.releases import PREVIOUS, RELEASES, ROOT, VERSION, parse_version
 
 PROGRAM, BUILD = (Path(sys.argv.pop(1)).resolve() for _ in range(2))
 CURRENT = Version(ROOT, BUILD, PROGRAM, is_checked=True)
@@ -73,6 +73,13 @@ class Number(unittest.TestCase):
         if added := sorted(lines_of("formats", CURRENT) - recorded(RELEASES)):
             self.assertGreater(parse_version(VERSION)[:2], parse_version(RELEASES[-1].version)[:2],
                                f"set a new minor version with deploy/version.py, because of {added}")
+
+    def test_the_oldest_peer_is_the_previous_release(self):
+        header = (ROOT / "node/core/peers/forms.h").read_text(encoding="utf-8")
+        earlier = recorded(RELEASES[:RELEASES.index(PREVIOUS) + 1])
+        newest = max(map(int, re.findall(r"feature level (\d+)", "\n".join(earlier))))
+        self.assertRegex(header, rf"GS_FORM_OLDEST_PEER = {newest}\b")
+        self.assertIn(f'GS_OLDEST_PEER_NAME "{PREVIOUS.version.rsplit(".", 1)[0]}"', header)
 
     def test_changelog_lists_each_version(self):
         """Every version but the current one must be recorded as a release."""

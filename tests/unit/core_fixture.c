@@ -477,7 +477,8 @@ void core_declare(struct core_fixture *fixture, uint32_t number, uint64_t reads)
     gs_buffer_close(&value);
 }
 
-void core_declare_member(struct core_fixture *fixture, uint32_t number, const char *name, struct gs_slice value) {
+struct gs_buffer author_declare(struct core_fixture *fixture, uint32_t number, const char *name,
+                                struct gs_slice value) {
     struct test_author *author = &fixture->authors[number];
     char id[2 * GS_PUBLIC_KEY_SIZE + 1];
     struct gs_buffer record = {0};
@@ -494,6 +495,11 @@ void core_declare_member(struct core_fixture *fixture, uint32_t number, const ch
     change.delta.previous = fixture->declared[number];
     fixture->declared[number] = event.seq;
     test_author_seal(author, &event, 1, NULL, 0, &record);
+    return record;
+}
+
+void core_declare_member(struct core_fixture *fixture, uint32_t number, const char *name, struct gs_slice value) {
+    struct gs_buffer record = author_declare(fixture, number, name, value);
     core_push(fixture, number, &record);
     core_settle(fixture);
     gs_buffer_close(&record);

@@ -99,6 +99,8 @@ struct gs_buffer author_write(struct core_fixture *fixture, uint32_t author, con
 void core_declare(struct core_fixture *fixture, uint32_t number, uint64_t reads);
 /* The same of anything else that its own record says: a canonical value. */
 void core_declare_member(struct core_fixture *fixture, uint32_t number, const char *name, struct gs_slice value);
+/* Returns the sealed record of such a declaration, without delivering it. */
+struct gs_buffer author_declare(struct core_fixture *fixture, uint32_t number, const char *name, struct gs_slice value);
 
 /* A write of JSON ops on t/ID; `*answered` counts its answers. Further writes go on with core_command_add. */
 struct gs_command *core_write_new(uint32_t writes, int *answered);

@@ -115,6 +115,7 @@ unit_tests = [
   ['core_home_record', files('test_core_home_record.c'), [core_fixture]],
   ['core_clocks', files('test_core_clocks.c'), [core_fixture]],
   ['core_removal_time', files('test_core_removal_time.c'), [core_fixture]],
+  ['core_admission', files('test_core_admission.c'), [core_fixture]],
   ['core_forms', files('test_core_forms.c'), [core_fixture]],
   ['core_keepers', files('test_core_keepers.c'), [core_fixture]],
   ['core_away', files('test_core_away.c'), [core_fixture]],

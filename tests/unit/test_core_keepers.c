@@ -2,6 +2,8 @@
  */
 #include "tests/unit/core_fixture.h"
 
+#include "node/core/peers/forms.h"
+#include "node/core/peers/joining.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -165,25 +167,110 @@ static void test_the_same_set_is_not_enough(void **state) {
     gs_arena_close(&arena);
 }
 
-/* A member that has not applied the last upgrade still draws by the fixed rule. */
+/* Until it declares again, a member with a store of release 0.2 draws by the fixed rule. */
 static void test_another_rule_needs_another_agreement(void **state) {
     struct core_fixture *fixture = *state;
     struct gs_arena arena = {0};
-    struct gs_keeper keeper;
-    for (uint32_t level = GS_FORM_FOLLOWING - 1; level <= GS_FORM_FOLLOWING; level++) {
-        for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
-            core_declare(fixture, i, level);
-        }
-        pass(fixture);
-        assert_int_equal(count_kept(fixture), 0);
-        for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
-            core_declare_member(fixture, i, "sees", declared(fixture, &arena));
-        }
-        gs_keeper_find(fixture->core, text("t"), text("a"), &keeper);
-        assert_true(keeper.draws);
-        assert_int_equal(keeper.follows, level == GS_FORM_FOLLOWING);
+    struct gs_buffer origins = {0};
+    struct gs_buffer fixed = {0};
+    uint8_t hash[16];
+    char set[2 * sizeof hash + 1];
+    agree(fixture, &arena, 1);
+    for (uint32_t i = 0; i < fixture->core->origins.count; i++) {
+        gs_buffer_append(&origins, fixture->core->origins.list[i]->origin.bytes, GS_ORIGIN_SIZE);
     }
+    gs_hash16("gs-members-v1", origins.bytes, origins.length, "", 0, hash);
+    gs_write_array(&fixed, 2);
+    gs_write_uint(&fixed, 1);
+    gs_write_str(&fixed, sodium_bin2hex(set, sizeof set, hash, sizeof hash), sizeof set - 1);
+    core_declare_member(fixture, 2, "sees", gs_slice_make(fixed.bytes, fixed.length));
+    assert_int_equal(count_kept(fixture), 0);
+    core_declare_member(fixture, 2, "sees", declared(fixture, &arena));
+    assert_in_range(count_kept(fixture), 1, 7);
+    gs_buffer_close(&fixed);
+    gs_buffer_close(&origins);
     gs_arena_close(&arena);
+}
+
+static bool can_begin(const struct core_fixture *fixture) {
+    struct gs_keeper keeper;
+    return gs_keepers_can_begin(fixture->core, &keeper);
+}
+
+static void disconnect(struct core_fixture *fixture, uint32_t author) {
+    core_step(fixture, (struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = author + 1}});
+}
+
+static void test_the_first_agreement_needs_more_than_half(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_arena arena = {0};
+    core_declare(fixture, 0, GS_FORM_NEWEST);
+    disconnect(fixture, 1);
+    disconnect(fixture, 2);
+    pass(fixture);
+    assert_false(can_begin(fixture));
+    assert_int_equal(declared(fixture, &arena).length, 0);
+    core_link(fixture, 1, NULL, 0);
+    core_declare(fixture, 1, GS_FORM_OLDEST_PEER); /* that release would never agree */
+    assert_false(can_begin(fixture));
+    core_declare(fixture, 1, GS_FORM_NEWEST);
+    assert_true(can_begin(fixture));
+    pass(fixture);
+    core_declare_member(fixture, 0, "sees", declared(fixture, &arena));
+    assert_int_equal(count_kept(fixture), 0);
+    core_declare_member(fixture, 1, "sees", declared(fixture, &arena));
+    assert_in_range(count_kept(fixture), 1, 7);
+    gs_arena_close(&arena);
+}
+
+static void test_a_majority_waits_briefly_for_a_region_that_has_connected(void **state) {
+    struct core_fixture *fixture = *state;
+    int answered = 0;
+    struct gs_command *command = core_write_new(1, &answered);
+    core_write_set(command, 0, "a", "[" GRANT "]");
+    command->wait_ms = 1000;
+    command->waits_max = 10;
+    core_declare(fixture, 0, GS_FORM_NEWEST);
+    core_declare(fixture, 1, GS_FORM_NEWEST);
+    core_ask(fixture, command);
+    pass(fixture);
+    assert_false(can_begin(fixture));
+    assert_int_equal(answered, 0);
+    core_tick(fixture, GS_JOINING_ARRIVAL_MS);
+    core_settle(fixture);
+    assert_true(can_begin(fixture));
+    assert_int_equal(answered, 1);
+    gs_command_free(command);
+}
+
+/* It may belong to a cluster that has already drawn the same grants. */
+static void test_no_majority_leaves_out_a_region_that_may_have_events(void **state) {
+    struct core_fixture *fixture = *state;
+    core_declare(fixture, 0, GS_FORM_NEWEST);
+    core_declare(fixture, 1, GS_FORM_NEWEST);
+    core_tell(fixture, 2, GS_VECTOR_TELL, &(struct gs_head){.origin = fixture->authors[2].origin, .seq = 5}, 1);
+    disconnect(fixture, 2);
+    assert_false(can_begin(fixture));
+    core_link(fixture, 2, NULL, 0);
+    disconnect(fixture, 2);
+    assert_true(can_begin(fixture));
+}
+
+/* The closing needs the absent region, so a grant would stay in its pool. */
+static void test_no_majority_begins_with_an_unclosed_origin(void **state) {
+    static const uint8_t random[6] = {9};
+    struct core_fixture *fixture = *state;
+    struct gs_buffer record = {0};
+    struct test_author life = fixture->authors[1];
+    life.incarnation = gs_incarnation_make(1, random);
+    life.origin = gs_origin_derive(&life.keys.public_key, &life.incarnation);
+    test_author_batch(&life, 1, 0, &record);
+    core_push(fixture, 1, &record);
+    disconnect(fixture, 2);
+    core_declare(fixture, 0, GS_FORM_NEWEST);
+    core_declare(fixture, 1, GS_FORM_NEWEST);
+    assert_false(can_begin(fixture));
+    gs_buffer_close(&record);
 }
 
 /* An earlier life of a member may have drawn what has not arrived. */
@@ -302,6 +389,12 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_change_of_the_members_gains_nothing_before_the_agreement, open_fixture,
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_what_a_declaration_gave_up_stays_given_up, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_the_first_agreement_needs_more_than_half, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_majority_waits_briefly_for_a_region_that_has_connected, open_fixture,
+                                        close_fixture),
+        cmocka_unit_test_setup_teardown(test_no_majority_leaves_out_a_region_that_may_have_events, open_fixture,
+                                        close_fixture),
+        cmocka_unit_test_setup_teardown(test_no_majority_begins_with_an_unclosed_origin, open_fixture, close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

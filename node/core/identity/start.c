@@ -36,7 +36,8 @@ static bool has_vouched(const struct gs_core *core, const gs_public_key *key) {
             return true;
         }
     }
-    return false;
+    const struct gs_peer_state *rejected = gs_peer_find_rejected(core, key);
+    return rejected != NULL && rejected->vouched;
 }
 
 /* A retired region has links, and takes batches, until its origins are closed. */

@@ -13,7 +13,6 @@
 #include "node/core/state/cells.h"
 
 #include <globalstate/json.h>
-#include <globalstate/traits.h>
 
 #include <string.h>
 
@@ -76,45 +75,24 @@ static struct declared find_declared(const struct gs_core *core, const gs_public
     return declared;
 }
 
-/* True if the member was downgraded after it had declared its feature level. */
-static bool was_downgraded(const struct gs_core *core, const gs_public_key *key) {
-    const struct gs_peer_state *peer = gs_members_link(core, key);
-    return peer != NULL && peer->clock.untold;
+static uint32_t find_level(const struct gs_core *core, const gs_public_key *key) {
+    const uint32_t declared = find_declared(core, key, false).reads;
+    return declared > GS_FORM_OLDEST_PEER ? declared : GS_FORM_OLDEST_PEER;
 }
 
 bool gs_forms_may_send(const struct gs_core *core, const gs_public_key *to, uint32_t form) {
-    struct declared declared = find_declared(core, to, false);
-    return form == GS_FORM_BASE || (declared.present && declared.reads >= form && !was_downgraded(core, to));
+    return form <= find_level(core, to);
+}
+
+static bool lacks(const struct gs_core *core, const struct gs_trust_entry *trusted, uint32_t form) {
+    return form > GS_FORM_OLDEST_PEER && gs_stable_counts(core, trusted) && find_level(core, &trusted->key) < form &&
+           gs_joining_has_written(core, &trusted->key);
 }
 
 const char *gs_forms_who_lacks(const struct gs_core *core, uint32_t form) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
-        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (gs_stable_counts(core, trusted) && !gs_forms_may_send(core, &trusted->key, form) &&
-            !gs_joining_is_pending(core, &trusted->key)) {
-            return trusted->region;
-        }
-    }
-    return NULL;
-}
-
-int gs_forms_admit_type(const struct gs_core *core, int type, const char *field, struct gs_problem *problem) {
-    uint32_t level = gs_type_feature_level(type);
-    if (level == GS_FORM_BASE || gs_forms_may_write(core, level)) {
-        return 0;
-    }
-    const char *region = gs_forms_who_lacks(core, level);
-    return gs_problem_set(problem, GS_EOLDREGION, field,
-                          "region %s has not yet declared support for %s fields: upgrade, start or retire that region",
-                          region != NULL ? region : "this", gs_type_name(type));
-}
-
-const char *gs_forms_who_is_too_old(const struct gs_core *core, uint32_t form) {
-    for (uint32_t i = 0; i < core->config.trust->count; i++) {
-        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (gs_stable_counts(core, trusted) && !gs_forms_may_send(core, &trusted->key, form) &&
-            gs_joining_has_written(core, &trusted->key)) {
-            return trusted->region;
+        if (lacks(core, &core->config.trust->entries[i], form)) {
+            return core->config.trust->entries[i].region;
         }
     }
     return NULL;
@@ -124,27 +102,30 @@ bool gs_forms_may_write(const struct gs_core *core, uint32_t form) {
     return form <= core->config.reads && gs_forms_who_lacks(core, form) == NULL;
 }
 
-/* A declaration is never taken back, so its existence is enough, and the document need not be read. */
-static bool has_declared(const struct gs_core *core, const gs_public_key *key) {
-    char id[GS_MEMBER_ID_SIZE];
-    return gs_cell_find(core, gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)), gs_member_id(key, id)) != NULL;
+bool gs_forms_is_outdated(const struct gs_core *core, const gs_public_key *key) {
+    const struct declared declared = find_declared(core, key, false);
+    return declared.present && declared.reads < GS_FORM_OLDEST_PEER;
 }
 
-enum gs_undeclared gs_forms_undeclared(const struct gs_core *core) {
-    enum gs_undeclared undeclared = GS_UNDECLARED_NONE;
-    for (uint32_t i = 0; core->config.version != NULL && i < core->config.trust->count; i++) {
-        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (has_declared(core, &trusted->key) || !gs_joining_counts(core, trusted)) {
-            continue;
-        }
-        if (was_downgraded(core, &trusted->key)) {
-            return GS_UNDECLARED_NONE;
-        }
-        bool is_self = memcmp(&trusted->key, &core->config.keys.public_key, sizeof trusted->key) == 0;
-        bool linked = is_self || gs_detector_hears(core, gs_members_link(core, &trusted->key));
-        undeclared = linked && undeclared != GS_UNDECLARED_UNLINKED ? GS_UNDECLARED_LINKED : GS_UNDECLARED_UNLINKED;
+static bool sets_supported_level(const struct gs_change *change) {
+    struct gs_reader reader;
+    if (change->kind != GS_OP_SET || change->path.depth != 1 || !gs_slice_is(change->path.names[0], "reads")) {
+        return false;
     }
-    return undeclared;
+    gs_reader_init(&reader, change->value.bytes, change->value.length);
+    return gs_read_uint(&reader) >= GS_FORM_OLDEST_PEER && reader.error == 0;
+}
+
+bool gs_forms_is_upgrade(const struct gs_event *event, const gs_public_key *key) {
+    char id[GS_MEMBER_ID_SIZE];
+    const struct gs_event_change *change = event->changes;
+    const bool is_declaration = event->change_count == 1 && gs_slice_is(change->aggregate_type, GS_MEMBER_TYPE) &&
+                                gs_slice_compare(change->aggregate_id, gs_member_id(key, id)) == 0;
+    bool is_found = false;
+    for (uint32_t i = 0; is_declaration && !is_found && i < change->delta.count; i++) {
+        is_found = sets_supported_level(&change->delta.changes[i]);
+    }
+    return is_found;
 }
 
 bool gs_forms_are_declared(const struct gs_core *core, const char *location, bool *ret_moved) {
@@ -166,26 +147,24 @@ bool gs_forms_are_too_new(const struct gs_core *core, const struct gs_trust_entr
 }
 
 const char *gs_forms_notice(const struct gs_core *core, const struct gs_trust_entry *trusted) {
+    const struct gs_peer_state *rejected = gs_peer_find_rejected(core, &trusted->key);
+    if (rejected != NULL && rejected->admission.oldest > core->config.reads) {
+        return "the peer does not replicate with this region's version, which is too old: upgrade this region";
+    }
+    if (rejected != NULL) {
+        return "the peer is rejected, because its version is older than " GS_OLDEST_PEER_NAME ": upgrade the peer";
+    }
     if (gs_forms_are_too_new(core, trusted)) {
         return "the peer writes a format that this region's version cannot read: upgrade this region";
     }
-    const struct gs_peer_state *peer = gs_members_link(core, &trusted->key);
-    /* A new region declares its level with its first event. Before that, only its pings reveal an older version. */
-    bool silent = peer == NULL || (!peer->clock.untold && !find_declared(core, &trusted->key, false).present);
-    if (!gs_stable_counts(core, trusted) || silent || gs_forms_may_send(core, &trusted->key, core->config.reads)) {
-        return NULL;
-    }
-    return "the peer's version supports a lower feature level: this region uses that level until the peer is upgraded";
+    return lacks(core, trusted, core->config.reads) ? "the peer's version supports a lower feature level: this region "
+                                                      "uses that level until the peer is upgraded"
+                                                    : NULL;
 }
 
 void gs_forms_report_peer(struct gs_report *report, const struct gs_trust_entry *trusted, struct gs_peer_report *peer) {
-    const struct gs_core *core = report->core;
-    struct declared declared = find_declared(core, &trusted->key, true);
-    bool known = declared.version[0] != '\0' && !was_downgraded(core, &trusted->key);
-    peer->version = gs_report_text(report, known ? declared.version : NULL);
-    peer->notice = gs_report_text(report, gs_forms_notice(core, trusted));
-    peer->ignores_schemas =
-        gs_stable_counts(core, trusted) &&
-        (was_downgraded(core, &trusted->key) || (!declared.present && gs_joining_has_written(core, &trusted->key)));
+    const struct declared declared = find_declared(report->core, &trusted->key, true);
+    peer->version = gs_report_text(report, declared.version[0] != '\0' ? declared.version : NULL);
+    peer->notice = gs_report_text(report, gs_forms_notice(report->core, trusted));
     peer->location = gs_report_text(report, declared.location[0] != '\0' ? declared.location : NULL);
 }

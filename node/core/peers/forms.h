@@ -1,15 +1,17 @@
 /* Feature levels, which gate each new kind of change or message until the members can read it.
  *
  * Each addition to the log or the peer protocol gets the next level (a *form* in identifiers), and a version reads all
- * levels up to its own. Each member declares its level and version in the log, with an event that sets /reads and
- * /version of gs.member/KEY, and /location if one is configured. Versions before 0.2 apply that event like any other,
- * declare nothing, and have level 0.
+ * levels up to its own. Each member declares its level and version in the log, with its first event and after each
+ * upgrade. That event sets /reads and /version of gs.member/KEY, and /location if one is configured.
  *
- * To add a level, extend enum gs_form. Write the new format only if gs_forms_may_write returns true, and otherwise
- * write what older versions read.
+ * No member counts as older than GS_FORM_OLDEST_PEER. An older declaration is left over from before an upgrade, or
+ * belongs to a peer that admission.h rejects.
  *
- * The result depends only on the applied log and the trust file. A key that has not joined yet does not close the gate
- * (joining.h). If its version is older, it quarantines what it cannot read, and lowers the level when it joins. */
+ * To add a level, extend enum gs_form, and use the new format only if gs_forms_who_lacks returns NULL. The next release
+ * deletes that gate.
+ *
+ * The result depends only on the applied log and the trust file. A key without events does not close a gate. If its
+ * version is older, it quarantines what it cannot read, and lowers the level when it joins. */
 #ifndef GS_NODE_CORE_FORMS_H
 #define GS_NODE_CORE_FORMS_H
 
@@ -61,35 +63,30 @@ enum gs_form {
     GS_FORM_MAP_KEYS = 32,      /* the field rule `keys` */
     GS_FORM_ANNOUNCEMENTS = 33, /* expiries that are announced before the deletion: node/core/state/expiry.h */
     GS_FORM_KEPT_IDS = 33,      /* merges that keep entry ids, cursors and tokens: node/core/origins/merged.h */
-    GS_FORM_NEWEST = GS_FORM_ANNOUNCEMENTS
+    GS_FORM_OLDEST_PEER = 33,   /* the level of the previous release */
+    GS_FORM_MAJORITIES = 34,    /* a majority agrees on the first membership: node/core/peers/joining.h */
+    GS_FORM_NEWEST = 34
 };
+
+/* The release that has GS_FORM_OLDEST_PEER, for messages. */
+#define GS_OLDEST_PEER_NAME "0.7"
 
 struct gs_core;
+struct gs_event;
 struct gs_peer_report;
 struct gs_report;
-struct gs_buffer;
 struct gs_update;
 
-/* True if every member, reachable or not, supports the feature level `form`. Keys that are pending, revoked, retired or
- * replaced by a key rotation do not count. */
-bool gs_forms_may_write(const struct gs_core *core, uint32_t form);
-/* Returns the region of a live member that has not declared this feature level, or NULL. */
+/* Returns the region of a member, reachable or not, that has written events and lacks the feature level `form`, or
+ * NULL. Keys that are revoked, retired or replaced by a key rotation do not count. */
 const char *gs_forms_who_lacks(const struct gs_core *core, uint32_t form);
-/* Returns a region that is known to lack this feature level, or NULL. A region that has written nothing does not count,
- * because it may just not have declared its level yet. */
-const char *gs_forms_who_is_too_old(const struct gs_core *core, uint32_t form);
-/* Returns 0 if every member's release can read the field type `type`. Otherwise returns GS_EOLDREGION, with `field` as
- * the problem's field. */
-int gs_forms_admit_type(const struct gs_core *core, int type, const char *field, struct gs_problem *problem);
-
-enum gs_undeclared {
-    GS_UNDECLARED_NONE,    /* all members have declared a feature level, or one runs a release that never does */
-    GS_UNDECLARED_LINKED,  /* some members have not declared a feature level yet, and all of them are reachable */
-    GS_UNDECLARED_UNLINKED /* an unreachable member has not declared a feature level yet */
-};
-/* Reports whether members have yet to declare their levels, in which case a gated feature may still become
- * available. */
-enum gs_undeclared gs_forms_undeclared(const struct gs_core *core);
+/* True if this node has the feature level, and no member lacks it. */
+bool gs_forms_may_write(const struct gs_core *core, uint32_t form);
+#define gs_forms_who_is_too_old gs_forms_who_lacks
+/* True if the member's latest applied declaration is below GS_FORM_OLDEST_PEER. */
+bool gs_forms_is_outdated(const struct gs_core *core, const gs_public_key *key);
+/* True if the event declares that the member with this key has at least GS_FORM_OLDEST_PEER. */
+bool gs_forms_is_upgrade(const struct gs_event *event, const gs_public_key *key);
 
 /* True if this member has the feature level. Use it for messages that only this member receives. */
 bool gs_forms_may_send(const struct gs_core *core, const gs_public_key *to, uint32_t form);
@@ -107,8 +104,7 @@ int gs_forms_tick(struct gs_core *core, struct gs_update *update);
 const char *gs_forms_notice(const struct gs_core *core, const struct gs_trust_entry *trusted);
 /* True if a batch of the member is quarantined because this version cannot read it. */
 bool gs_forms_are_too_new(const struct gs_core *core, const struct gs_trust_entry *trusted);
-/* Fills in `version`, `notice`, `ignores_schemas` and `location` in `peer`, the status report of the member
- * `trusted`. */
+/* Fills in `version`, `notice` and `location` in `peer`, the status report of the member `trusted`. */
 void gs_forms_report_peer(struct gs_report *report, const struct gs_trust_entry *trusted, struct gs_peer_report *peer);
 
 #endif

@@ -3,6 +3,7 @@
 #include "node/core/closing/suspension.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
+#include "node/core/peers/forms.h"
 #include "node/core/peers/keepers_view.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
@@ -41,6 +42,61 @@ bool gs_joining_is_pending(const struct gs_core *core, const gs_public_key *key)
 
 bool gs_joining_counts(const struct gs_core *core, const struct gs_trust_entry *trusted) {
     return gs_stable_counts(core, trusted) && !gs_joining_is_pending(core, &trusted->key);
+}
+
+static bool is_unseen(const struct gs_core *core, const struct gs_trust_entry *trusted) {
+    return gs_stable_counts(core, trusted) && !gs_joining_has_written(core, &trusted->key);
+}
+
+const char *gs_joining_find_awaited(const struct gs_core *core) {
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        if (is_unseen(core, &core->config.trust->entries[i])) {
+            return is_established(core, &core->config.keys.public_key) ? NULL : core->config.trust->entries[i].region;
+        }
+    }
+    return NULL;
+}
+
+/* The numbers of this node and the other members. The last two count only members without events. */
+struct census {
+    uint32_t all, written, arriving, suspect;
+};
+
+static struct census take_census(const struct gs_core *core) {
+    struct census census = {.all = 1, .written = 1};
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        const uint32_t counts = gs_stable_counts(core, trusted) ? 1 : 0;
+        census.all += counts;
+        if (!is_unseen(core, trusted)) {
+            census.written += counts;
+            continue;
+        }
+        const struct gs_member_entry *member = gs_members_find(core, &trusted->key);
+        const struct gs_peer_state *link = gs_members_link(core, &trusted->key);
+        census.arriving += link != NULL && core->mono_ms - link->up_mono_ms < GS_JOINING_ARRIVAL_MS ? 1 : 0;
+        census.suspect += member != NULL && member->may_have_events ? 1 : 0;
+    }
+    return census;
+}
+
+/* Regions that start together agree once, and not first as a majority. */
+bool gs_joining_has_majority(const struct gs_core *core) {
+    const struct census census = take_census(core);
+    return 2 * census.written > census.all && census.arriving == 0 && census.suspect == 0 &&
+           gs_forms_may_write(core, GS_FORM_MAJORITIES);
+}
+
+bool gs_joining_is_arriving(const struct gs_core *core) {
+    const struct census census = take_census(core);
+    return census.arriving > 0 && 2 * (census.written + census.arriving) > census.all;
+}
+
+void gs_joining_note_vector(struct gs_core *core, const struct gs_peer_state *peer) {
+    struct gs_member_entry *member = gs_members_find(core, &peer->key);
+    if (member != NULL) {
+        member->may_have_events = !gs_vector_covers(&core->origins.applied, &peer->told);
+    }
 }
 
 bool gs_joining_must_establish(const struct gs_core *core, bool is_alone) {

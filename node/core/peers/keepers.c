@@ -6,7 +6,6 @@
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
-#include "node/core/peers/forms.h"
 #include "node/core/peers/joining.h"
 #include "node/core/peers/keepers_view.h"
 #include "node/core/peers/members.h"
@@ -71,8 +70,8 @@ static void name_rule(const struct gs_buffer *origins, bool follows, char ret_se
     sodium_bin2hex(ret_set, GS_KEEPERS_SET_TEXT_SIZE, hash, sizeof hash);
 }
 
-/* True if all members have declared the fixed rule, and one is unreachable. A new declaration would then end the
- * agreement until that member returns. */
+/* True if all members have declared the fixed rule, as in a store of release 0.2, and one is unreachable. A new
+ * declaration would then end the agreement until that member returns. */
 static bool must_stay_fixed(const struct gs_core *core, const struct gs_keepers_view *view,
                             const struct gs_buffer *origins) {
     char fixed[GS_KEEPERS_SET_TEXT_SIZE];
@@ -98,7 +97,7 @@ static bool name_set(const struct gs_core *core, struct gs_keepers_view *view) {
             gs_buffer_append(&all, core->origins.list[i]->origin.bytes, GS_ORIGIN_SIZE);
         }
     }
-    view->follows = gs_forms_may_write(core, GS_FORM_FOLLOWING) && !must_stay_fixed(core, view, &all);
+    view->follows = !must_stay_fixed(core, view, &all);
     name_rule(&all, view->follows, view->set);
     bool complete = all.failed == 0;
     gs_buffer_close(&all);
@@ -114,8 +113,11 @@ static bool list_members(const struct gs_core *core, struct gs_keepers_view *vie
             continue;
         }
         const struct gs_origin_state *origin = ours ? core->origins.self : find_present(core, &trusted->key);
+        if (origin == NULL && !gs_joining_has_written(core, &trusted->key) && gs_joining_has_majority(core)) {
+            continue;
+        }
         if (origin == NULL || view->count == GS_MEMBERS_MAX) {
-            keeper->soon = gs_relay_reaches(core, &trusted->key);
+            keeper->soon = gs_relay_reaches(core, &trusted->key) || gs_joining_is_arriving(core);
             snprintf(keeper->why, sizeof keeper->why, "region %s has not written any event yet", trusted->region);
             keeper->awaited = trusted->region;
             return false;
@@ -260,14 +262,6 @@ bool gs_keeper_is_own_key(const struct gs_core *core, struct gs_slice type, stru
 /* Fills in all of `*ret_keeper` except `origin` and `draws`. False if there is no view. */
 static bool find_agreement(const struct gs_core *core, struct gs_keepers_view *view, struct gs_keeper *ret_keeper) {
     *ret_keeper = (struct gs_keeper){.soon = true};
-    if (!gs_forms_may_write(core, GS_FORM_GRANTS)) {
-        const char *region = gs_forms_who_lacks(core, GS_FORM_GRANTS);
-        ret_keeper->soon = false;
-        snprintf(ret_keeper->why, sizeof ret_keeper->why, "region %s has not yet declared the required feature level",
-                 region != NULL ? region : "this");
-        ret_keeper->awaited = region;
-        return false;
-    }
     if (!gs_keepers_read_view(core, view, ret_keeper)) {
         return false;
     }
@@ -281,6 +275,13 @@ bool gs_keepers_are_agreed(const struct gs_core *core) {
     struct gs_keepers_view view;
     struct gs_keeper keeper;
     return gs_keepers_is_alone(core) || (find_agreement(core, &view, &keeper) && keeper.is_agreed);
+}
+
+bool gs_keepers_can_begin(const struct gs_core *core, struct gs_keeper *ret_keeper) {
+    struct gs_keepers_view view;
+    *ret_keeper = (struct gs_keeper){0};
+    return gs_joining_find_awaited(core) == NULL ||
+           (list_members(core, &view, ret_keeper) && gs_keepers_all_closed(core, &view, ret_keeper));
 }
 
 bool gs_keepers_is_alone(const struct gs_core *core) {

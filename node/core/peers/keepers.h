@@ -93,6 +93,10 @@ bool gs_keeper_is_own_key(const struct gs_core *core, struct gs_slice type, stru
 /* True if all members have declared the same membership in the log and all other origins are closed, or if this node is
  * the only member. */
 bool gs_keepers_are_agreed(const struct gs_core *core);
+/* False while the first agreement needs a region that has written no event, because there is no majority (joining.h) or
+ * an origin is not closed. `why` in `*ret_keeper` then has the reason. Nobody could draw a grant until that region
+ * starts, so the `initial` value of a bounded counter is a plain increment, which can count once in each region. */
+bool gs_keepers_can_begin(const struct gs_core *core, struct gs_keeper *ret_keeper);
 /* True if this node is the only member of the cluster. */
 bool gs_keepers_is_alone(const struct gs_core *core);
 /* Makes the next tick write this node's view of the cluster membership to the log, if that has not happened yet. */

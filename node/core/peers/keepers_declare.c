@@ -2,7 +2,6 @@
 #include "node/core/closing/closing.h"
 #include "node/core/home/follow.h"
 #include "node/core/home/home.h"
-#include "node/core/peers/forms.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/keepers_view.h"
 #include "node/core/peers/members.h"
@@ -86,7 +85,7 @@ int gs_keepers_tick(struct gs_core *core, struct gs_update *update) {
     keepers->closed_count = gs_closing_closed_count(core);
     keepers->look_mono_ms = core->mono_ms + GS_KEEPERS_LOOK_MS;
     keepers->wanted = keepers->wanted || !gs_keepers_is_alone(core) || has_anybody_declared(core);
-    if (!keepers->wanted || !gs_forms_may_write(core, GS_FORM_GRANTS) || !gs_keepers_read_view(core, &view, &keeper)) {
+    if (!keepers->wanted || !gs_keepers_read_view(core, &view, &keeper)) {
         return 0;
     }
     bool closed = gs_keepers_all_closed(core, &view, &keeper);

@@ -315,6 +315,7 @@ int gs_members_peer_up(struct gs_core *core, struct gs_peer_state *peer, struct 
     }
     if (entry != NULL) {
         entry->news_mono_ms = core->mono_ms > 0 ? core->mono_ms : 1;
+        entry->may_have_events = true;
     }
     core->members->look_mono_ms = 0;
     return ask(core, peer, update);

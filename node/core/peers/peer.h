@@ -5,6 +5,7 @@
 #include "gossip/message.h"
 #include "node/core/core.h"
 #include "node/core/jobs/jobs.h"
+#include "node/core/peers/admission.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/volatile/volatile.h"
 
@@ -57,6 +58,7 @@ struct gs_peer_state {
         uint64_t until_mono_ms;
         uint64_t group; /* the newest stored commit when their events were last sent */
     } feed;             /* the members whose events this node relays to the peer at once (forward.h) */
+    struct gs_admission admission;
     struct gs_clock_samples clock;
     struct gs_traffic traffic;
     struct gs_volatile_link volatiles;
@@ -107,9 +109,14 @@ struct gs_peer_state {
 struct gs_peers {
     struct gs_peer_state list[GS_CORE_PEERS_MAX];
     uint32_t count;
+    struct gs_peer_state rejected[GS_CORE_PEERS_MAX]; /* for their versions (admission.h); they own no memory */
+    uint32_t rejected_count;
 };
 
+/* Returns the admitted peer with this link, or NULL. */
 struct gs_peer_state *gs_peer_find(struct gs_core *core, gs_peer id);
+/* Returns the rejected peer with this key, or NULL. */
+const struct gs_peer_state *gs_peer_find_rejected(const struct gs_core *core, const gs_public_key *key);
 
 /* Call when there is a new decision on how to resolve a fork. Resets the rate limit, so that the decisions can be sent
  * to every peer at once. */

@@ -25,6 +25,8 @@
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/credit.h"
 #include "node/core/peers/forward.h"
+#include "node/core/peers/joining.h"
+#include "node/core/peers/links.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/paths.h"
 #include "node/core/peers/peer.h"
@@ -46,62 +48,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-    PEERS_PER_EXCHANGE = 8, /* one exchange an interval for so many peers */
-    PING_INTERVAL_MS = 1000,
-};
+enum { PEERS_PER_EXCHANGE = 8 /* one exchange an interval for so many peers */ };
 
-static int send_ping(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
-    peer->ping_mono_ms = core->mono_ms;
-    return gs_paths_ping(core, peer, update);
-}
-
-int gs_sync_peer_up(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
-    const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &event->peer.key);
-    if (trusted == NULL || core->peers.count == GS_CORE_PEERS_MAX) {
-        return gs_update_drop(update, event->peer.peer);
-    }
-    struct gs_peer_state *peer = &core->peers.list[core->peers.count++];
-    *peer = (struct gs_peer_state){
-        .up_mono_ms = core->mono_ms,
-        .id = event->peer.peer,
-        .key = event->peer.key,
-        .heard_mono_ms = core->mono_ms,
-        .acked_mono_ms = core->mono_ms,
-    };
-    gs_volatile_note_new_link(core);
-    memcpy(peer->region, trusted->region, sizeof peer->region);
-    size_t length = event->peer.address.length;
-    length = length < sizeof peer->address ? length : sizeof peer->address - 1;
-    if (length > 0) {
-        memcpy(peer->address, event->peer.address.bytes, length);
-    }
-    /* Before all else: a start that is answered knows which types have homes, and the time. */
-    int error = gs_homes_tell(core, peer, update);
-    error = error != 0 ? error : gs_dismissal_tell(core, peer, update);
-    error = error != 0 ? error : send_ping(core, peer, update);
-    error = error != 0 ? error : gs_instances_tell(core, peer, update);
-    error = error != 0 ? error : gs_members_peer_up(core, peer, update);
-    return error != 0 ? error : gs_sync_send_vector(core, peer, GS_VECTOR_URGENT, update);
+static void end_transfers(struct gs_core *core, gs_peer id) {
+    gs_compares_peer_down(core, id);
+    gs_bootstrap_peer_down(core, id);
 }
 
 void gs_sync_peer_down(struct gs_core *core, gs_peer id, bool replaced) {
-    struct gs_peer_state *peer = gs_peer_find(core, id);
-    gs_instances_link_down(core, id, replaced);
-    gs_compares_peer_down(core, id);
-    gs_bootstrap_peer_down(core, id);
-    if (peer != NULL) {
-        gs_volatile_peer_down(core, peer);
-        gs_vector_close(&peer->known);
-        gs_vector_close(&peer->told);
-        gs_vector_close(&peer->base_told);
-        gs_vector_close(&peer->base_stored);
-        free(peer->spared);
-        core->members->look_mono_ms = 0;
-        core->clocks->news = true;
-        core->peers.count--;
-        *peer = core->peers.list[core->peers.count];
-    }
+    end_transfers(core, id);
+    gs_links_down(core, id, replaced);
 }
 
 /* Time enough for anything that was on its way to have arrived. */
@@ -309,6 +265,7 @@ static int receive_vector(struct gs_core *core, struct gs_peer_state *peer, stru
         gs_credit_begin(peer);
         error = answer_pull(core, peer, message->want == GS_VECTOR_URGENT, update);
     }
+    gs_joining_note_vector(core, peer);
     gs_waits_wake(core);
     if (error == 0) {
         error = renew_base(core, peer);
@@ -392,12 +349,15 @@ static int receive_batches(struct gs_core *core, struct gs_peer_state *peer, con
     return error == 0 && stored ? gs_credit_pay(core, update) : error;
 }
 
-static int receive_ping(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
-                        struct gs_update *update) {
-    struct gs_buffer answer = {0};
-    gs_clocks_hear(core, peer, message->time_ms);
-    gs_message_write_ping(true, message->time_ms, &answer);
-    return gs_update_send(update, peer->id, &answer);
+/* Each heartbeat also checks the admission, which the peer's declarations may have changed. */
+static int receive_heartbeat(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
+                             struct gs_update *update) {
+    const int error = gs_links_hear(core, peer, message, update);
+    if (gs_admission_rejects(core, peer)) {
+        end_transfers(core, peer->id);
+        gs_links_reject(core, peer);
+    }
+    return error;
 }
 
 static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_message *message,
@@ -407,8 +367,9 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
         return receive_vector(core, peer, message, update);
     case GS_MESSAGE_BATCHES:
         return receive_batches(core, peer, message, update);
+    case GS_MESSAGE_LEVELS:
     case GS_MESSAGE_PING:
-        return receive_ping(core, peer, message, update);
+        return receive_heartbeat(core, peer, message, update);
     case GS_MESSAGE_STATEMENT:
         return gs_instances_statement(core, peer, &message->statement, update);
     case GS_MESSAGE_FORK:
@@ -518,7 +479,7 @@ static int receive_packet(struct gs_core *core, struct gs_peer_state *link, cons
 int gs_sync_message(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     struct gs_peer_state *peer = gs_peer_find(core, event->peer.peer);
     if (peer == NULL) {
-        return 0;
+        return gs_links_hear_rejected(core, event, update);
     }
     struct gs_slice body;
     if (gs_message_read_snapshot(event->peer.message, &body)) {
@@ -653,18 +614,6 @@ int gs_sync_push(struct gs_core *core, const struct gs_group *group, struct gs_u
     return 0;
 }
 
-static int tick_peer(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
-    if (core->mono_ms - peer->heard_mono_ms >= PEER_SILENCE_MS || gs_closing_ends_link(core, peer)) {
-        return gs_update_drop(update, peer->id);
-    }
-    if (core->mono_ms - peer->ping_mono_ms < PING_INTERVAL_MS) {
-        return 0;
-    }
-    int error = core->mode.waiting_for_peers && !peer->vouched ? gs_instances_tell(core, peer, update) : 0;
-    error = error != 0 ? error : gs_dismissal_tell(core, peer, update);
-    return error != 0 ? error : send_ping(core, peer, update);
-}
-
 static int age_vectors(struct gs_core *core) {
     struct gs_vector oldest = core->sync->aged;
     core->sync->aged = core->sync->young;
@@ -673,11 +622,8 @@ static int age_vectors(struct gs_core *core) {
 }
 
 int gs_sync_tick(struct gs_core *core, struct gs_update *update) {
-    int error = 0;
-    core->sync->ping_mono_ms = core->mono_ms + PING_INTERVAL_MS;
-    for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
-        error = tick_peer(core, &core->peers.list[i], update);
-    }
+    core->sync->ping_mono_ms = core->mono_ms + GS_PING_INTERVAL_MS;
+    int error = gs_links_tick(core, update);
     error = error != 0 ? error : gs_late_tick(core, update);
     if (error != 0 || core->mono_ms < core->sync->exchange_mono_ms) {
         return error;

@@ -1,4 +1,4 @@
-/* Replication between peers: exchanges version vectors, pushes and pulls batches, and sends pings. */
+/* Replication between peers: exchanges version vectors, and pushes and pulls batches. */
 #ifndef GS_NODE_CORE_PEERS_SYNC_H
 #define GS_NODE_CORE_PEERS_SYNC_H
 
@@ -11,7 +11,6 @@ struct gs_core_event;
 struct gs_origin_state;
 struct gs_update;
 
-int gs_sync_peer_up(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
 void gs_sync_peer_down(struct gs_core *core, gs_peer id, bool replaced);
 int gs_sync_message(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
 int gs_sync_log_read(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);

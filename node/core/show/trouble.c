@@ -17,6 +17,7 @@
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/joining.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/removal_time.h"
@@ -318,12 +319,36 @@ static void add_unconfirmed(struct list *list) {
 
 static void add_version(struct list *list, const struct gs_trust_entry *peer) {
     const char *notice = gs_forms_notice(list->core, peer);
-    struct gs_trouble *trouble = notice != NULL ? add(list, "versions", peer->region) : NULL;
-    if (trouble != NULL) {
-        trouble->patience_ms = VERSIONS_MS;
-        trouble->harmless = !gs_forms_are_too_new(list->core, peer);
-        DETAIL(trouble, "%s: %s", peer->region, notice);
+    const struct gs_peer_state *rejected = gs_peer_find_rejected(list->core, &peer->key);
+    struct gs_trouble *trouble =
+        notice != NULL ? add(list, rejected != NULL ? "version_rejected" : "versions", peer->region) : NULL;
+    if (trouble == NULL) {
+        return;
+    }
+    trouble->patience_ms = VERSIONS_MS;
+    trouble->harmless = rejected == NULL && !gs_forms_are_too_new(list->core, peer);
+    DETAIL(trouble, "%s: %s", peer->region, notice);
+    if (rejected == NULL) {
         REMEDY(trouble, "upgrade the regions in the order described in docs/upgrading.md");
+    } else {
+        REMEDY(trouble, "upgrade %s, because only consecutive releases replicate; see docs/upgrading.md",
+               rejected->admission.oldest > list->core->config.reads ? list->core->origins.self->region : peer->region);
+    }
+}
+
+static void add_no_majority(struct list *list) {
+    const struct gs_core *core = list->core;
+    struct gs_keeper keeper;
+    const bool applies = core->log.stored.count > 0 && !core->mode.catching_up && !gs_keepers_can_begin(core, &keeper);
+    struct gs_trouble *trouble = applies ? add(list, "launch_incomplete", gs_joining_find_awaited(core)) : NULL;
+    if (trouble != NULL) {
+        trouble->harmless = trouble->is_notice = true;
+        trouble->patience_ms = AGREEMENT_MS;
+        DETAIL(trouble, "an `initial` amount can count twice, and named grants cannot be spent: %s", keeper.why);
+        REMEDY(trouble,
+               "start %s, or remove the regions that have never run from the trust files; see docs/runbook.md, "
+               "\"Some regions have never started\"",
+               trouble->region);
     }
 }
 
@@ -575,6 +600,9 @@ static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
     enum gs_peer_reach reach;
     gs_core_peer_life(list->core, &peer->key, &life, &reach);
     const struct gs_peer_state *link = gs_members_link(list->core, &peer->key);
+    if (gs_peer_find_rejected(list->core, &peer->key) != NULL) {
+        return;
+    }
     if (life == GS_PEER_DEAD || life == GS_PEER_LEFT) {
         struct gs_trouble *trouble = add(list, "peer_lost", peer->region);
         if (trouble != NULL && gs_drain_of_region(list->core, peer->region) != NULL) {
@@ -630,6 +658,7 @@ uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_tro
     add_clock(&list);
     add_clock_doubt(&list);
     add_unconfirmed(&list);
+    add_no_majority(&list);
     add_held(&list);
     add_lost_state(&list);
     add_forks(&list);

@@ -1,6 +1,6 @@
 /* Writes that are delayed because their result depends on an event that another region is about to write:
  *
- * - the declaration of a member whose version is not known yet (node/core/peers/forms.h);
+ * - the first event of a member, without which nobody can draw a grant (node/core/peers/joining.h);
  * - the event in which a region gives up its share of a dropped bounded counter (node/core/write/spend.h). A write that
  *   came before that event would go to the old counter, and not create a new one;
  * - the steps by which the members give a type homes. Only then may a named change contain any op.
@@ -22,60 +22,41 @@
 #include "node/core/waits/waits.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/spend.h"
-#include "node/model/op_properties.h"
 
 #include <globalstate/rights.h>
-#include <globalstate/traits.h>
 
 enum {
     POLL_MS = 20,
-    DECLARATION_MS = 5000, /* for a member that is linked */
-    LINK_MS = 2000,        /* for a member that is not */
-    STARTUP_MS = 3000      /* for this long after the start, a member without a link is expected to get one */
+    LINK_MS = 2000,   /* for a member that is not linked */
+    STARTUP_MS = 3000 /* for this long after the start, a member without a link is expected to get one */
 };
 
-enum need {
-    NEED_NONE,
-    NEED_PREFERRED, /* without the feature level, the write has an older and weaker meaning */
-    NEED_REQUIRED   /* without the feature level, the write is rejected */
-};
-
-static enum need find_need(const struct gs_core *core, const struct gs_write_change *change) {
+static bool may_grant(const struct gs_core *core, const struct gs_write_change *change) {
     const struct gs_rules *rules = gs_rules_find(core, change->aggregate_type);
-    enum need need = NEED_NONE;
-    if (change->kind == GS_WRITE_ERASE || change->once.length > 0) {
-        return NEED_REQUIRED;
+    bool may = false;
+    for (uint32_t i = 0; i < change->op_count && !may; i++) {
+        may = change->ops[i].kind == GS_OP_INCREMENT_ONCE;
     }
-    for (uint32_t i = 0; i < change->op_count; i++) {
-        const struct gs_op *op = &change->ops[i];
-        if (op->has_season || (op->kind == GS_OP_INCREMENT_ONCE && op->once == NULL)) {
-            return NEED_REQUIRED;
-        }
-        if (gs_op_has(op->kind, GS_OPS_NEEDS_LEVEL) ||
-            (op->kind == GS_OP_CREATE && gs_type_feature_level((int)op->type) != GS_FORM_BASE)) {
-            return NEED_REQUIRED;
-        }
-        need = op->once != NULL ? NEED_PREFERRED : need;
-    }
-    for (uint32_t i = 0; rules != NULL && i < rules->schema.count; i++) {
+    for (uint32_t i = 0; rules != NULL && i < rules->schema.count && !may; i++) {
         const struct gs_schema_field *field = &rules->schema.fields[i];
-        need = field->once && field->initial > field->bound ? NEED_PREFERRED : need;
+        may = field->once && field->initial > field->bound;
     }
-    return need;
+    return may;
 }
 
 /* For how long after its arrival the write waits for declarations; 0: it does not. */
 static uint32_t find_declaration_ms(const struct gs_core *core, const struct gs_write *write) {
-    enum need need = write->feature_level != GS_FORM_BASE ? NEED_REQUIRED : NEED_NONE;
-    for (uint32_t i = 0; i < write->change_count; i++) {
-        enum need own = find_need(core, &write->changes[i]);
-        need = own > need ? own : need;
+    struct gs_keeper keeper;
+    bool grants = false;
+    for (uint32_t i = 0; i < write->change_count && !grants; i++) {
+        grants = may_grant(core, &write->changes[i]);
     }
-    enum gs_undeclared undeclared = need != NEED_NONE ? gs_forms_undeclared(core) : GS_UNDECLARED_NONE;
-    if (undeclared != GS_UNDECLARED_UNLINKED) {
-        return undeclared == GS_UNDECLARED_LINKED ? DECLARATION_MS : 0;
+    if (!grants || core->config.version == NULL || gs_keepers_can_begin(core, &keeper)) {
+        return 0;
     }
-    return need == NEED_REQUIRED || core->mono_ms - core->waits->started_mono_ms < STARTUP_MS ? LINK_MS : 0;
+    return gs_joining_is_arriving(core)                                ? GS_JOINING_ARRIVAL_MS
+           : core->mono_ms - core->waits->started_mono_ms < STARTUP_MS ? LINK_MS
+                                                                       : 0;
 }
 
 static bool awaits_declarations(const struct gs_core *core, const struct gs_command *command,

@@ -52,20 +52,6 @@ int gs_write_keep_given(const struct gs_schema *schema, const struct gs_aggregat
  * `aggregate` stores them. The result borrows from the change and the schema. Returns 0 or GS_ENOMEM. */
 int gs_write_stored_ops(const struct gs_core *core, const struct gs_write_change *change,
                         const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops);
-/* Ensures that every live member's feature level supports the operations. A client's unsupported operation, such as a
- * `once` increment or a leaderboard reset, is rejected with GS_EOLDREGION and a problem that points to it. A rollback
- * is adapted instead: where necessary, it uses plain increments, and does not free `once` names for reuse. */
-int gs_readable_admit(const struct gs_core *core, const struct gs_write_change *change, struct gs_arena *arena,
-                      const struct gs_op **ops, uint32_t *count, struct gs_problem *problem);
-/* Returns GS_EOLDREGION if a member's feature level is too low for `delta`, which was built from `ops`. Only the delta
- * shows the fields' types, and whether a `once` increment targets a bounded counter, which needs a higher level. */
-int gs_readable_check(const struct gs_core *core, const struct gs_write_change *change, const struct gs_op *ops,
-                      uint32_t count, const struct gs_delta *delta, struct gs_problem *problem);
-/* True if the change's delta should also record *attempts*: operations that have no effect now, such as a `max` below
- * the current value. This applies to a client's operations on a durable type, if every member's feature level allows
- * it. The result is for gs_stamp.records_attempts. */
-bool gs_readable_records_attempts(const struct gs_core *core, const struct gs_write *write,
-                                  const struct gs_write_change *change);
 /* Copies the change's `once` name, if any, to `stamp`, the metadata from which its delta is built. Returns 0, or
  * GS_EOLDREGION if there is a name and a member does not support named changes. */
 int gs_write_admit_name(const struct gs_core *core, const struct gs_write_change *change, struct gs_stamp *stamp,

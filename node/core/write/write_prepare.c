@@ -33,10 +33,10 @@
 #include "node/model/event_types.h"
 #include "node/model/import.h"
 
-#include <globalstate/entries.h>
 #include <globalstate/expiry.h>
 #include <globalstate/once.h>
 #include <globalstate/timers.h>
+#include <globalstate/traits.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -221,20 +221,18 @@ static bool grants(const struct gs_delta *delta) {
     return any;
 }
 
-/* An older region would give checks and histories an empty list of attempts for the cancellation of an absent timer. */
-static void admit_attempts(const struct gs_core *core, struct gs_delta *delta) {
-    struct gs_change *attempts = (struct gs_change *)delta->attempts;
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < delta->attempt_count; i++) {
-        if (!gs_path_is_timer(&attempts[i].path) || gs_forms_may_write(core, GS_FORM_ANNOUNCEMENTS)) {
-            attempts[count++] = attempts[i];
-        }
+/* True if the delta should also record operations that have no effect now, such as a `max` below the current value. */
+static bool records_attempts(const struct gs_core *core, const struct gs_write *write,
+                             const struct gs_write_change *change) {
+    bool any = false;
+    for (uint32_t i = 0; change->kind == GS_WRITE_OPS && !write->internal && i < change->op_count && !any; i++) {
+        any = gs_op_may_be_attempt((int)change->ops[i].kind);
     }
-    delta->attempt_count = count;
+    return any && gs_volatile_ttl_ms(core, change->aggregate_type) == 0;
 }
 
-/* What this region lacks may be its to draw (keepers.h), and what it grants may be nothing that all can read: that is
- * only looked at when it matters. */
+/* What this region lacks may be its to draw, and what it grants may be nobody's to draw yet (keepers.h): that is only
+ * looked at when it matters. */
 static int prepare_ops(const struct gs_core *core, const struct gs_write_change *change,
                        const struct gs_aggregate *aggregate, const struct gs_op *ops, uint32_t count,
                        struct gs_stamp *stamp, const char *prefix, struct gs_arena *arena, struct gs_delta *ret_delta,
@@ -262,18 +260,13 @@ static int prepare_ops(const struct gs_core *core, const struct gs_write_change 
             error = gs_loan_limit_draws(aggregate, ret_delta);
         }
     }
-    if ((error == GS_EBOUND || (error == 0 && grants(ret_delta))) && !gs_forms_may_write(core, GS_FORM_GRANTS)) {
+    struct gs_keeper keeper;
+    if ((error == GS_EBOUND || (error == 0 && grants(ret_delta))) && !gs_keepers_can_begin(core, &keeper)) {
         *problem = (struct gs_problem){0};
         stamp->adds_initial = true;
         error = gs_aggregate_prepare(aggregate, ops, count, stamp, prefix, arena, ret_delta, problem);
     }
-    if (error == 0 && gs_delta_has_entry_ids(ret_delta) && !gs_forms_may_write(core, GS_FORM_ENTRIES)) {
-        error = gs_delta_drop_entry_ids(ret_delta, aggregate, arena);
-    }
-    if (error == 0) {
-        admit_attempts(core, ret_delta);
-    }
-    return error != 0 ? error : gs_readable_check(core, change, ops, count, ret_delta, problem);
+    return error;
 }
 
 /* What the node writes itself is what others have written, or leads back to what was: it must get in as it is. */
@@ -387,10 +380,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
     }
     stamp->base = change->base;
     stamp->retains_expiry = error == 0 && retains_expiry(core, target->write, change, ops, count);
-    stamp->records_attempts = gs_readable_records_attempts(core, target->write, change);
-    if (error == 0) {
-        error = gs_readable_admit(core, change, arena, &ops, &count, &result->problem);
-    }
+    stamp->records_attempts = records_attempts(core, target->write, change);
     if (error == 0) {
         const char *prefix = change->kind == GS_WRITE_OPS && change->prefix != NULL ? change->prefix : "";
         error = prepare_ops(core, change, aggregate, ops, count, stamp, prefix, arena, ret_delta, &result->problem);
@@ -512,15 +502,10 @@ static int check_durable(const struct gs_core *core, const struct gs_write *writ
     return 0;
 }
 
-static int prepare_erasure(const struct gs_core *core, const struct gs_write_change *change,
-                           const struct gs_stamp *stamp, struct gs_delta *ret_delta, struct gs_problem *problem) {
-    const char *region = gs_forms_who_lacks(core, GS_FORM_ERASURES);
+static int prepare_erasure(const struct gs_write_change *change, const struct gs_stamp *stamp,
+                           struct gs_delta *ret_delta, struct gs_problem *problem) {
     if (gs_erasure_is_forbidden(change->aggregate_type)) {
         return gs_problem_set(problem, GS_EINVAL, "type", "the types gs.… belong to the node and cannot be erased");
-    }
-    if (region != NULL) {
-        return gs_problem_set(problem, GS_EOLDREGION, "", "region %s has not declared that it supports erasure",
-                              region);
     }
     *ret_delta = (struct gs_delta){.origin = stamp->origin, .seq = stamp->seq, .clock = stamp->clock, .erases = true};
     return 0;
@@ -534,14 +519,12 @@ static bool repeats_erasure(const struct gs_core *core, const struct gs_write *w
 }
 
 static int check_feature_level(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem) {
-    if (write->feature_level == GS_FORM_BASE || gs_forms_may_write(core, write->feature_level)) {
-        return 0;
-    }
     const char *region = gs_forms_who_lacks(core, write->feature_level);
-    return gs_problem_set(
-        problem, GS_EOLDREGION, NULL,
-        "region %s has not yet declared support for this feature: upgrade, start or retire that region",
-        region != NULL ? region : "this");
+    return region == NULL ? 0
+                          : gs_problem_set(problem, GS_EOLDREGION, NULL,
+                                           "region %s has not yet declared support for this feature: upgrade, start or "
+                                           "retire that region",
+                                           region);
 }
 
 static void fill_event(const struct gs_core *core, const struct gs_write *write, const struct gs_stamp *stamp,
@@ -674,7 +657,7 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
             target.aggregate = spent;
         }
         if (change->kind == GS_WRITE_ERASE) {
-            error = prepare_erasure(core, change, &stamp, &changes[i].delta, &result->problem);
+            error = prepare_erasure(change, &stamp, &changes[i].delta, &result->problem);
             has_changes = has_changes || cells[i] == NULL || !cells[i]->erased;
         } else if (error == 0) {
             error = gs_write_prepare_change(core, change, &target, &stamp, &violations, &changes[i].delta, result);
