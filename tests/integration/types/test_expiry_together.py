@@ -337,6 +337,33 @@ class Together(unittest.TestCase):
         self.assert_ends_as("wallet", {"linked": {"gold": 100, "bids": 1}, "cut": {"gold": 100, "new": 1}})
 
 
+class StagedLaunch(unittest.TestCase):
+    def test_nothing_waits_for_a_region_that_has_never_started(self):
+        cluster = self.enterContext(Cluster(PROGRAM, start=False, GS_ACK_INTERVAL="200", GS_START_WAIT="200"))
+        eu, us, ap = cluster
+        for node in eu, us:
+            node.start()
+            node.write("hello/" + node.region, BID)
+        self.assertEqual(eu.call("PUT", "/schema/sure", {"expiry": "confirmed"}).status, 200)
+        cluster.wait_converged()
+
+        def await_history(name, *expected):
+            def types():
+                return [item["eventType"] for item in us.call("GET", "/events/" + name).json["events"]][1:]
+            wait_for(types, lambda: types() == list(expected))
+
+        for name in ("lot/left", "sure/left", "lot/reused", "sure/reused"):
+            eu.write(name, op("increment", "/bids", by=10), op("expire", inSeconds=1))
+        for name in ("lot/reused", "sure/reused"):
+            wait_for("the expiry", lambda: not eu.state(name))
+            self.assertEqual(eu.write(name, BID, headers={"Wait": "10000"}).json["state"], {"bids": 1})
+        await_history("lot/left", "gs.expired", "gs.expiry.deleted")
+        await_history("sure/left", "gs.expiry.announced", "gs.expired")
+        ap.start()
+        cluster.wait_converged()
+        self.assertEqual(ap.states("lot", "sure"), eu.states("lot", "sure"))
+
+
 class OldRights(unittest.TestCase):
     """us-east holds 5 rights of each purse, and is down when they expire or are deleted."""
 
