@@ -11,7 +11,7 @@
 #include <globalstate/json_document.h>
 
 enum {
-    FEATURE_LEVEL = 15,    /* GS_FORM_LOGS */
+    FEATURE_LEVEL = 15,    /* of release 0.3 */
     ENTRY_MEMBERS = 6,     /* of the encoding of an appended record */
     REVISION_MEMBERS = 10, /* of any other record */
     TRIM_MAX = 4096        /* entries that one append supersedes beyond the number of its own */

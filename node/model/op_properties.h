@@ -12,8 +12,6 @@ enum gs_op_property {
     /* Properties that decide whether the node accepts an operation. */
     /* No access rule can allow players this operation, because it controls lifetimes, field types or rights. */
     GS_OPS_SERVER_ONLY = 1 << 0,
-    /* The operation always needs a minimum feature level, so a write waits for the regions to declare their levels. */
-    GS_OPS_NEEDS_LEVEL = 1 << 1,
 
     /* Properties that describe an operation's effect on a field. */
     /* Repeating the operation would discard a later `once` increment or reset of the field. */

@@ -56,7 +56,6 @@ service_route_sources = files(
   'rules/access_warnings.c',
   'rules/schema.c',
   'rules/schema_names.c',
-  'rules/schema_warnings.c',
   'state/stability.c',
   'live/stream_ticket.c',
   'state/state_base.c',

@@ -34,24 +34,23 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
 # (tests/unit/test_bans.c), a long past (test_rules_check.py), or many aggregates (tests/unit/test_core_index.c).
 # Or a reboot while a region is down (test_confirm_disk.py), or regions that are linked (test_drain.py).
 # Or a split (test_split_readers.py), a suspension (test_suspend.py), or other writes that win twenty races in a row.
-# Or regions that all support revisions (test_revisions.py, which checks the responses against the document).
+# Or a whole deployment (test_revisions.py, which checks the responses against the document), or an older region.
 NEEDS_ANOTHER = {("rollBackState", 409, "insufficient_rights"), ("deleteState", 409, "insufficient_rights"),
                  ("rollBackState", 504, "not_yet_stored"), ("banSubject", 422, "too_large"),
                  ("rollBackState", 422, "cross_shard"), ("rollBackEvents", 422, "cross_shard"),
                  ("rollBackEvents", 504, "not_yet_stored"), ("rollBackEvents", 409, "version_conflict"),
-                 ("confirmDisk", 200, None), ("confirmDisk", 409, "region_too_old"),
-                 ("drainRegion", 200, None), ("drainRegion", 409, "region_too_old"),
+                 ("confirmDisk", 200, None),
+                 ("drainRegion", 200, None),
                  ("drainRegion", 409, "drain_canceled"), ("drainRegion", 409, "last_region"),
                  ("drainRegion", 504, "not_yet_stored"),
-                 ("suspendPeer", 200, None), ("suspendPeer", 409, "region_too_old"),
+                 ("suspendPeer", 200, None),
                  ("suspendPeer", 504, "not_yet_stored"), ("unfenceRegion", 409, "suspension_refused"),
-                 ("putAction", 409, "region_too_old"), ("callAction", 409, "region_too_old"),
+                 ("putAction", 409, "region_too_old"),
                  ("deployRevision", 204, None), ("deployRevision", 409, "region_too_old"),
                  ("deployRevision", 409, "rename_conflict"), ("deployRevision", 422, "too_large"),
-                 ("storeRevisionPart", 200, None), ("getRevisionPart", 200, None),
+                 ("storeRevisionPart", 409, "region_too_old"), ("getRevisionPart", 200, None),
                  ("callAction", 504, "not_yet_stored"),
-                 ("eraseState", 409, "region_too_old"),
-                 ("putSchema", 409, "region_too_old"), ("checkRules", 202, None),
+                 ("checkRules", 202, None),
                  ("listStates", 503, "index_not_ready"), ("findHistory", 503, "index_not_ready"),
                  ("getHistory", 503, "index_not_ready")}
 
@@ -135,8 +134,8 @@ class Everything(unittest.TestCase):
                         self.assertEqual(answer.status, 404, answer)
                     elif operation.id == "drainRegion":  # it succeeds only with linked regions: test_drain.py
                         self.assertEqual(answer.json["code"], "not_linked", answer)
-                    elif operation.path.startswith("/revisions/") or operation.id == "deployRevision":
-                        self.assertIn(answer.status, (404, 409), answer)  # they succeed in test_revisions.py
+                    elif operation.id.startswith(("getRevisionPart", "deployRevision")):
+                        self.assertEqual(answer.status, 404, answer)  # they succeed in test_revisions.py
                     elif operation.id == "suspendPeer":  # the region was retired just before
                         self.assertEqual(answer.status, 404, answer)
                     else:
@@ -157,7 +156,8 @@ class Everything(unittest.TestCase):
 
     def test_2_refusals_that_all_have(self):
         self.call("POST", "/subjects/rogue/ban", {"reason": "bot"})
-        self.assertEqual(self.call("POST", f"/subjects/player:pl_{0:032}/ban", {"reason": "bot"}).status, 409)
+        self.assertEqual(self.call("POST", f"/subjects/player:pl_{0:032}/ban", {"reason": "bot"}).status, 200)
+        self.call("DELETE", f"/subjects/player:pl_{0:032}/ban")
         for operation in self.contract.operations:
             method, path = operation.method.upper(), self.path(operation)
             example = operation.examples()[0]
@@ -367,13 +367,12 @@ class Everything(unittest.TestCase):
         self.assertEqual(self.call("DELETE", path).status, 204)  # spends them
 
     def test_4_names_and_reasons(self):
-        """The other regions here are too old for named changes; test_rewards.py checks their responses."""
         path = "/state/player/" + self.new_id()
-        problem = self.call("PATCH", path, {"once": "daily-1", "ops": []}).json
-        self.assertEqual((problem["code"], problem["field"]), ("region_too_old", "/once"))
+        named = {"once": "daily-1", "ops": [{"op": "increment", "path": "/gold", "by": 1}]}
+        self.assertEqual(self.call("PATCH", "/state/player/" + self.new_id(), named).status, 200)
         for members in ({"eventType": "gs.import"}, {"eventType": "moved", "usedNames": []}):
             body = {"aggregateType": "player", "aggregateId": self.new_id(), **members}
-            self.assertEqual(self.call("POST", "/events", body).json["code"], "region_too_old")
+            self.assertLess(self.call("POST", "/events", body).status, 300)
         guard = {"op": "require", "path": "", "exists": True, "reason": "no_such_player"}
         self.assertEqual(self.call("PATCH", path, {"ops": [guard]}).json["reason"], "no_such_player")
 
@@ -557,22 +556,24 @@ class Everything(unittest.TestCase):
                 self.assertIn(self.call("PATCH", "/state/ops/" + id, {"ops": [body]}).status, (200, 204))
         seen = {op["op"] for event in self.call("GET", "/events/ops/" + id).json["events"] for op in event["ops"]}
         self.assertEqual(seen, own.keys() - {"require"})
-        once = {"op": "increment", "path": "/x", "by": 1, "once": "today"}  # the other regions here are too old for it
-        for method, path, body in (("PATCH", "/state/ops/" + id, {}), ("POST", "/events", {
-                "aggregateType": "ops", "aggregateId": id, "eventType": "x"})):
-            self.assertEqual(self.call(method, path, {**body, "ops": [once]}).json["code"], "region_too_old")
-            for op in ({"op": "reset", "path": "/score", "season": 2},
-                       {"op": "strike", "path": "/score", "member": "ada", "season": 0},
+        for method in ("PATCH", "POST"):
+            id = self.new_id()
+            target = {"aggregateType": "ops", "aggregateId": id, "eventType": "x"}
+            path, body = ("/state/ops/" + id, {}) if method == "PATCH" else ("/events", target)
+            for op in ({"op": "increment", "path": "/x", "by": 1, "once": "today"},
                        {"op": "score", "path": "/score", "member": "ada", "by": 9, "season": 0},
-                       {"op": "score", "path": "/score", "member": "ada", "max": 9},
-                       {"op": "update", "path": "/chat", "id": "0" * 32 + "-1-0", "value": "ho"},
-                       {"op": "append", "path": "/chat", "value": "hi", "keep": 5}):
+                       {"op": "score", "path": "/score", "member": "ada", "max": 19},
+                       {"op": "reset", "path": "/score", "season": 2},
+                       {"op": "strike", "path": "/score", "member": "ada", "season": 0},
+                       {"op": "append", "path": "/chat", "value": "hi", "keep": 5},
+                       {"op": "update", "path": "/chat", "id": "0" * 32 + "-1-0", "value": "ho"}):
                 self.contract.schema.check({"$ref": "#/components/schemas/Op"}, op)
-                self.assertEqual(self.call(method, path, {**body, "ops": [op]}).json["code"], "region_too_old")
+                answer = self.call(method, path, {**body, "ops": [op]})
+                self.assertIn(answer.status, (422,) if op["op"] == "update" else (200, 201), answer)  # no such entry
 
-    def test_5_hiding_an_actor_needs_all_regions(self):
-        self.assertEqual(self.call("POST", "/subjects/player:ada/erase", {}).json["code"], "region_too_old")
+    def test_5_hiding_an_actor(self):
         self.assertIs(self.call("POST", "/subjects/player:ada/erase", {"hideActor": False}).json["actorHidden"], False)
+        self.assertIs(self.call("POST", "/subjects/player:ada/erase", {}).json["actorHidden"], True)
 
     def test_5_rollback_retry_after_an_erasure(self):
         path = "/state/player/rolled-back-and-erased"

@@ -1,15 +1,14 @@
-/* Worlds of mixed versions: some nodes begin as older members, which declare nothing and read no form, and are upgraded
- * at a restart, the last ones when everything heals. Nobody may write a form that a live member cannot read
- * (node/core/peers/forms.h); once all can, everybody may. */
+/* Runs with mixed versions: some nodes begin at the level of the oldest peer, and are upgraded at a restart, the last
+ * ones when everything heals. No node may use a level that a member whose events it has applied lacks
+ * (node/core/peers/forms.h). Once all have it, every node may use it. */
 #include "node/core/peers/forms.h"
 #include "node/core/origins/registry.h"
+#include "node/core/peers/joining.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 #include "tests/simulation/checks.h"
 
 enum { FORM = GS_FORM_NEWEST }; /* one that newer nodes read */
-
-bool sim_forms_has_0_6;
 
 void sim_forms_start(struct sim_world *world, struct sim_node *node) {
     if (world->plan.mixed && world->plan.suspensions) { /* one node is older, until it first restarts */
@@ -23,24 +22,10 @@ void sim_forms_start(struct sim_world *world, struct sim_node *node) {
 }
 
 void sim_forms_configure(const struct sim_world *world, const struct sim_node *node, struct gs_core_config *config) {
-    if (world->plan.grants && !node->upgraded) { /* it draws by the fixed rule */
-        config->version = "0.2";
-        config->reads = GS_FORM_CONFIRMATIONS;
-        return;
-    }
-    if (world->plan.suspensions && !node->upgraded) {
-        config->version = "0.4";
-        config->reads = GS_FORM_RELAYS;
-        config->suspend_after_ms = 0;
-        return;
-    }
-    if (sim_forms_has_0_6 && node->index == 0) {
-        config->version = "0.6";
-        config->reads = GS_FORM_REDRAWS;
-        return;
-    }
-    config->version = node->upgraded ? "9.0" : NULL;
-    config->reads = node->upgraded ? FORM : GS_FORM_BASE;
+    /* A node without a version declares nothing, and so writes only what a scenario asks for. */
+    const bool declares = world->plan.mixed || world->plan.grants || world->plan.suspensions;
+    config->version = node->upgraded ? "9.0" : declares ? GS_OLDEST_PEER_NAME : NULL;
+    config->reads = node->upgraded ? FORM : GS_FORM_OLDEST_PEER;
 }
 
 void sim_forms_heal(struct sim_world *world) {
@@ -59,7 +44,9 @@ void sim_forms_look(struct sim_world *world) {
         }
         sim_judged(world, SIM_CHECK_FORMS);
         for (uint32_t j = 0; j < world->plan.nodes; j++) {
-            if (!world->nodes[j].upgraded && !sim_is_out(world, j)) {
+            const struct gs_core *other = world->nodes[j].core;
+            if (other != NULL && other->config.reads < FORM && !sim_is_out(world, j) &&
+                gs_joining_has_written(core, &other->config.keys.public_key)) {
                 sim_fail(world, "forms: node %u may write what node %u cannot read", i, j);
             }
         }

@@ -2,7 +2,6 @@
  * call and its answer. The causes are sampled before and after each step of the node. They accumulate over the attempts
  * of a call, because a node repeats a refusal that it remembers. */
 #include "node/core/origins/registry.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
@@ -16,8 +15,7 @@ enum cause {
     CAUSE_RULE = 1,         /* the schema in force constrains a field that the item changes */
     CAUSE_LACKS_RIGHTS = 2, /* the node holds fewer rights than the item takes */
     CAUSE_HAS_RIGHTS = 4,   /* the item unsets a counter that is above its bound */
-    CAUSE_OLD_REGION = 8,   /* the item counts once, and some member has not declared that it can read that */
-    CAUSE_TARGET = 16       /* the item transfers rights to the node itself, or to a region that cannot take them */
+    CAUSE_TARGET = 8        /* the item transfers rights to the node itself, or to a region that cannot take them */
 };
 
 struct counter {
@@ -102,17 +100,10 @@ static void sample_change(const struct sim_world *world, const struct gs_core *c
     if (uses_rights(change)) {
         sample_rights(world, core, change, item);
     }
-    if (change->once.length > 0 && !gs_forms_may_write(core, GS_FORM_NAMES)) {
-        item->causes |= CAUSE_OLD_REGION;
-    }
     for (uint32_t i = 0; i < change->op_count; i++) {
         const struct gs_op *op = &change->ops[i];
         if (sim_rules_constrain(core, op->path.names[0])) {
             item->causes |= CAUSE_RULE;
-        }
-        if (op->kind == GS_OP_INCREMENT_ONCE &&
-            !gs_forms_may_write(core, uses_rights(change) ? GS_FORM_GRANTS : GS_FORM_ONCE)) {
-            item->causes |= CAUSE_OLD_REGION;
         }
     }
 }
@@ -163,8 +154,6 @@ static uint32_t cause_of(int error, const struct gs_write_change *change) {
         return CAUSE_LACKS_RIGHTS;
     case GS_ERIGHTS:
         return CAUSE_HAS_RIGHTS;
-    case GS_EOLDREGION:
-        return CAUSE_OLD_REGION;
     case GS_EINVAL:
         return uses_rights(change) && change->ops[1].kind == GS_OP_TRANSFER ? CAUSE_TARGET : 0;
     default:

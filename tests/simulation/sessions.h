@@ -49,7 +49,4 @@ void sim_sessions_restart(struct sim_world *world, uint32_t node);
 /* Restores all links and runs until all pending deletions are done. Asserts that all nodes agree. */
 void sim_sessions_settle(struct sim_world *world);
 
-/* While this is true, the first node starts with the feature level of release 0.6. */
-extern bool sim_forms_has_0_6;
-
 #endif

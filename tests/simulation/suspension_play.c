@@ -2,7 +2,7 @@
 
 #include "node/base/action_type.h"
 #include "node/core/home/home.h"
-#include "node/core/peers/forms.h"
+#include "node/core/peers/joining.h"
 #include "node/model/commands/call.h"
 #include "tests/simulation/chain_players.h"
 #include "tests/simulation/homes.h"
@@ -38,7 +38,7 @@ static void submit(struct sim_world *world, uint32_t node, struct gs_command *co
 
 static bool is_ready(const struct sim_world *world) {
     const struct gs_core *core = world->nodes[0].core;
-    return !gs_core_is_catching_up(core) && gs_forms_may_write(core, GS_FORM_RELAYS);
+    return !gs_core_is_catching_up(core) && gs_joining_find_awaited(core) == NULL;
 }
 
 static bool is_declared(const struct sim_world *world) {

@@ -99,10 +99,6 @@ static void note(struct sim_world *world, uint32_t node, const char *what) {
     sim_tell(world, node, "OPERATOR: %s", what);
 }
 
-static bool has_old_node(const struct sim_world *world) {
-    return !world->nodes[world->plan.seed % world->plan.nodes].upgraded;
-}
-
 int sim_suspensions_order(struct sim_world *world, uint32_t node, uint32_t target) {
     struct gs_command *command = gs_command_new(GS_COMMAND_SUSPEND);
     char region[SIM_PLAY_ID_SIZE];
@@ -146,16 +142,6 @@ static void act(struct sim_world *world) {
     }
 }
 
-static void check_old_node(struct sim_world *world) {
-    for (uint32_t i = 0; has_old_node(world) && i < world->plan.nodes; i++) {
-        const struct gs_core *core = world->nodes[i].core;
-        if (core != NULL && sim_judges(world, SIM_CHECK_FORMS, NULL) &&
-            (core->closings->suspension_count > 0 || gs_peer_lease_is_fenced(core))) {
-            sim_fail(world, "forms: node %u has a suspension or a fence, although a region is too old for that", i);
-        }
-    }
-}
-
 void sim_suspensions_pass(struct sim_world *world, uint64_t ms) {
     const uint64_t end_ms = world->now_ms + ms;
     while (!world->failed && world->now_ms < end_ms) {
@@ -165,7 +151,6 @@ void sim_suspensions_pass(struct sim_world *world, uint64_t ms) {
             act(world);
         }
         sim_run(world, step_ms);
-        check_old_node(world);
     }
 }
 
@@ -263,7 +248,7 @@ static bool is_last_copy(const struct sim_world *world, const struct gs_core *co
 static const char *why_unsettled_at(const struct sim_world *world, uint32_t index) {
     const struct gs_core *core = world->nodes[index].core;
     const bool has_three = world->plan.nodes - (world->retiring ? 1 : 0) >= 3;
-    const uint64_t period_ms = has_old_node(world) ? 0 : world->plan.suspend_after_ms[index];
+    const uint64_t period_ms = world->plan.suspend_after_ms[index];
     if (core == NULL || gs_core_is_catching_up(core) || core->log.stored.count == 0) {
         return "does not catch up";
     }
@@ -513,8 +498,8 @@ static void run_episode(struct sim_world *world, bool is_settled) {
     }
     rush(world);
     sim_suspensions_pass(world, below(world, RUSH_MS));
-    const bool is_promised = is_settled && is_single && run->drained != victim && !has_old_node(world) &&
-                             !plan->wrong_clocks && plan->loss_percent == 0;
+    const bool is_promised =
+        is_settled && is_single && run->drained != victim && !plan->wrong_clocks && plan->loss_percent == 0;
     if (is_promised && sim_chance(&world->rng, 75)) {
         check_failover(world, victim, draw_failure(world, SIM_MUTE));
     } else {

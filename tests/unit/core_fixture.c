@@ -3,6 +3,7 @@
 #include "node/core/cold/redo.h"
 #include "node/core/digest/digest.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/forms.h"
 #include "node/model/render/render.h"
 
 #include <sodium.h>
@@ -32,6 +33,7 @@ void core_open(struct core_fixture *fixture, uint32_t peers) {
     fixture->config = (struct gs_core_config){
         .cluster = gs_cluster_from_name("test"),
         .trust = &fixture->trust,
+        .reads = GS_FORM_OLDEST_PEER,
         .max_skew_ms = 60000,
         .sync_interval_ms = 500,
         .ack_interval_ms = 5000,

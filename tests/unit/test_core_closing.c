@@ -414,11 +414,10 @@ static void retire_before_author_2_joins(struct core_fixture *fixture) {
     struct gs_buffer record = {0};
     trust_authors(fixture, 2);
     fixture->config.close_after_ms = 3000;
-    fixture->config.reads = GS_FORM_VOTES;
     core_restart(fixture);
     core_link(fixture, 0, NULL, 0);
     core_link(fixture, 1, NULL, 0);
-    core_declare(fixture, 1, GS_FORM_VOTES);
+    core_declare(fixture, 1, GS_FORM_OLDEST_PEER);
     test_author_batch(&fixture->authors[0], 1, 0, &record);
     push(fixture, 0, &record);
     retire_author_0(fixture);
@@ -433,17 +432,12 @@ static void retire_before_author_2_joins(struct core_fixture *fixture) {
 /* Later closings, for which the retired region must have nothing more to say, ask no other word of author 2. */
 static void test_who_comes_after_a_retirement_holds_nothing_up(void **state) {
     struct core_fixture *fixture = *state;
-    uint64_t final = 0;
     retire_before_author_2_joins(fixture);
     struct gs_head ended = our_head(fixture);
     begin_anew(fixture);
     core_link(fixture, 1, NULL, 0);
     core_link(fixture, 2, NULL, 0);
-    assert_false(closes(fixture, &ended.origin, 1, 3)); /* it may be of a version that would not take that */
-    core_declare(fixture, 2, GS_FORM_VOTES);
-    core_tick(fixture, 1000);
-    core_settle(fixture);
-    assert_true(gs_core_closed(fixture->core, &ended.origin, &final));
+    assert_true(closes(fixture, &ended.origin, 1, 3));
 }
 
 /* The same for who checks such a closing: a second life of author 1 closes the first. */

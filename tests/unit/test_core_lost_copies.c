@@ -26,7 +26,7 @@ static void open_core(struct core_fixture *fixture) {
     core_open(fixture, 0);
     assert_int_equal(core_start(fixture), 0);
     core_link(fixture, 0, NULL, 0);
-    core_declare(fixture, 0, GS_FORM_LOST_COPIES);
+    core_declare(fixture, 0, GS_FORM_OLDEST_PEER);
     core_settle(fixture);
 }
 
@@ -175,16 +175,6 @@ static void test_a_damaged_copy_is_fetched_again(void **state) {
     assert_int_equal(gs_import_listed_count(pair->other.core), EVENTS);
 }
 
-static void test_an_older_region_gets_no_offer(void **state) {
-    struct pair *pair = *state;
-    core_link(&pair->returned, 2, NULL, 0);
-    core_declare(&pair->returned, 2, GS_FORM_LOST_COPIES - 1);
-    core_settle(&pair->returned);
-    core_step(&pair->returned, (struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = 1}});
-    core_tick(&pair->returned, OFFER_MS);
-    assert_false(deliver(&pair->returned, &pair->other));
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_a_copy_is_fetched_once_and_is_only_listed, open_pair, close_pair),
@@ -192,7 +182,6 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_region_that_makes_the_list_again_drops_its_copy, open_pair, close_pair),
         cmocka_unit_test_setup_teardown(test_a_list_with_a_wrong_signature_is_rejected, open_pair, close_pair),
         cmocka_unit_test_setup_teardown(test_a_damaged_copy_is_fetched_again, open_pair, close_pair),
-        cmocka_unit_test_setup_teardown(test_an_older_region_gets_no_offer, open_pair, close_pair),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,8 @@
 /* Members as one core sees them: records that it takes, passes on and refuses; who lives, asked for through others. */
 #include "tests/unit/core_fixture.h"
 
+#include "node/core/peers/clocks.h"
+
 #include <stdio.h>
 
 enum { EVERYBODY = 7, NUMBER = 1000 };
@@ -56,7 +58,7 @@ static void say_probe(struct core_fixture *fixture, uint32_t author, uint64_t id
 
 static void ping(struct core_fixture *fixture, uint32_t author) {
     struct gs_buffer message = {0};
-    gs_message_write_ping(false, 1, &message);
+    gs_message_write_ping(false, gs_clocks_stamp(fixture->core), &message);
     say(fixture, author, &message);
 }
 

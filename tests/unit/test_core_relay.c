@@ -7,18 +7,18 @@
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 
-enum { RELAY = 0, OLD = 1, FAR = 2, SESSION = 77 };
+enum { RELAY = 0, OTHER = 1, FAR = 2, SESSION = 77 };
 
 static gs_public_key key_of(const struct core_fixture *fixture, uint32_t author) {
     return fixture->authors[author].keys.public_key;
 }
 
-/* RELAY and OLD have links, and FAR has lost its link. OLD runs a version without relays. */
+/* RELAY and OTHER have links, and FAR has lost its link. */
 static void link_authors(struct core_fixture *fixture) {
     for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
         core_link(fixture, i, NULL, 0);
         core_deliver(fixture, i, GS_BATCHES_LAST, NULL, 0);
-        core_declare(fixture, i, i == OLD ? GS_FORM_RELAYS - 1 : GS_FORM_RELAYS);
+        core_declare(fixture, i, GS_FORM_OLDEST_PEER);
     }
     core_write(fixture, "hello", "[{'op':'set','path':'/x','value':1}]");
     core_step(fixture, (struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = FAR + 1}});
@@ -30,7 +30,6 @@ static int open_fixture(void **state) {
     core_open(fixture, 0);
     gs_core_free(fixture->core);
     fixture->config.version = "9.1";
-    fixture->config.reads = GS_FORM_RELAYS;
     assert_int_equal(gs_core_new(&fixture->config, &fixture->core), 0);
     assert_int_equal(core_start(fixture), 0);
     link_authors(fixture);
@@ -136,9 +135,9 @@ static struct gs_packet_stamp nth(uint64_t number) {
     return (struct gs_packet_stamp){SESSION, number};
 }
 
-static void test_a_lost_link_starts_a_search_among_versions_that_relay(void **state) {
+static void test_a_lost_link_starts_a_search(void **state) {
     struct gs_packet seek = {0};
-    assert_int_equal(find_sent(*state, OLD, &seek), 0);
+    assert_int_equal(find_sent(*state, OTHER, &seek), 1);
     assert_int_equal(find_sent(*state, RELAY, &seek), 1);
     assert_int_equal(seek.purpose, GS_PACKET_SEEK);
 }
@@ -151,7 +150,7 @@ static void test_a_relay_cannot_forge_a_confirmation(void **state) {
     assert_int_equal(try_confirming(fixture, genuine, 9, FAR), 0);
     fixture->authors[FAR].cluster.bytes[0] ^= 1;
     struct gs_packet for_another = genuine;
-    for_another.to = key_of(fixture, OLD);
+    for_another.to = key_of(fixture, OTHER);
     assert_int_equal(try_confirming(fixture, for_another, 9, FAR), 0);
 
     struct gs_buffer bytes = confirm(fixture, genuine, 9, FAR);
@@ -213,11 +212,11 @@ static void test_a_search_is_no_sign_of_life(void **state) {
     assert_false(gs_relay_reaches(fixture->core, &fixture->authors[FAR].keys.public_key));
 }
 
-/* A packet of RELAY for OLD, through the core. */
+/* A packet of RELAY for OTHER, through the core. */
 static struct gs_packet passing(const struct core_fixture *fixture) {
     return (struct gs_packet){.path = {1, {fixture->config.keys.public_key}},
                               .from = key_of(fixture, RELAY),
-                              .to = key_of(fixture, OLD),
+                              .to = key_of(fixture, OTHER),
                               .purpose = GS_PACKET_CARRY};
 }
 
@@ -225,19 +224,19 @@ static void test_a_packet_only_advances_along_its_path(void **state) {
     struct core_fixture *fixture = *state;
     struct gs_packet sent = {0};
     deliver(fixture, RELAY, passing(fixture), RELAY);
-    assert_int_equal(find_sent(fixture, OLD, &sent), 1);
+    assert_int_equal(find_sent(fixture, OTHER, &sent), 1);
     assert_int_equal(gs_packet_verify(&sent, &fixture->config.cluster), 0);
 
     struct gs_packet other = passing(fixture);
     other.path = (struct gs_packet_path){2, {key_of(fixture, FAR), fixture->config.keys.public_key}};
     deliver(fixture, RELAY, other, RELAY); /* it has skipped FAR */
-    assert_int_equal(find_sent(fixture, OLD, &sent), 0);
+    assert_int_equal(find_sent(fixture, OTHER, &sent), 0);
 
     other = (struct gs_packet){.path = {GS_PACKET_RELAYS_MAX, {{{1}}, {{2}}, {{3}}, key_of(fixture, RELAY)}},
                                .from = key_of(fixture, FAR),
-                               .to = key_of(fixture, OLD)};
+                               .to = key_of(fixture, OTHER)};
     deliver(fixture, RELAY, other, FAR); /* a search without room for another relay */
-    assert_int_equal(find_sent(fixture, OLD, &sent), 0);
+    assert_int_equal(find_sent(fixture, OTHER, &sent), 0);
 
     other = passing(fixture);
     other.path = (struct gs_packet_path){2, {fixture->config.keys.public_key, key_of(fixture, RELAY)}};
@@ -256,7 +255,7 @@ static void test_a_link_delivers_a_limited_rate(void **state) {
         uint32_t forwarded = 0;
         for (int i = 0; i < 2 * GS_RELAY_RATE_MAX / WEIGHT; i++) {
             deliver_bytes(fixture, RELAY, &bytes);
-            forwarded += find_sent(fixture, OLD, &packet);
+            forwarded += find_sent(fixture, OTHER, &packet);
         }
         assert_int_equal(forwarded, GS_RELAY_RATE_MAX / WEIGHT);
         core_tick(fixture, 1000);
@@ -266,8 +265,7 @@ static void test_a_link_delivers_a_limited_rate(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_a_lost_link_starts_a_search_among_versions_that_relay, open_fixture,
-                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_lost_link_starts_a_search, open_fixture, core_teardown),
         cmocka_unit_test_setup_teardown(test_a_relay_cannot_forge_a_confirmation, open_fixture, core_teardown),
         cmocka_unit_test_setup_teardown(test_a_replay_has_no_effect, open_fixture, core_teardown),
         cmocka_unit_test_setup_teardown(test_an_earlier_session_of_the_sender_has_no_effect, open_fixture,

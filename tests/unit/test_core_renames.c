@@ -65,31 +65,26 @@ static void test_aggregates_that_were_not_scanned(void **state) {
     assert_int_equal(propose(fixture, "{'fields':{'/gold':{'type':'counter'}}}", 1), 0);
 }
 
-static void test_an_older_region(void **state) {
+static void test_inherited_names_and_nested_rules_are_accepted(void **state) {
     struct core_fixture *fixture = *state;
-    static const char *const newer[] = {
+    static const char *const schemas[] = {
         "{'fields':{'/gems':{'type':'counter','was':'/coins'}}}",
         "{'fields':{'/coins':{'type':'counter'}}}",
         "{'fields':{'/gold':{'type':'counter'},'/inv':{'type':'map','was':'/bag'},'/inv/*':{'type':'counter'}}}",
         "{'fields':{'/gold':{'type':'counter'},'/title':{'type':'register','was':'/name'}}}",
     };
-    core_link(fixture, 0, NULL, 0);
-    core_declare(fixture, 0, GS_FORM_RENAMES - 1);
     assert_int_equal(propose(fixture, "{'fields':{'/coins':{'type':'counter','was':'/gold','max':9}}}", 9), 0);
     assert_int_equal(propose(fixture, "{'fields':{'/gems':{'type':'counter','was':'/gold'}}}", 9), 0);
-    for (size_t i = 0; i < sizeof newer / sizeof newer[0]; i++) {
-        assert_int_equal(propose(fixture, newer[i], 9), GS_EOLDREGION);
-    }
-    core_declare(fixture, 0, GS_FORM_RENAMES);
-    for (size_t i = 0; i < sizeof newer / sizeof newer[0]; i++) {
-        assert_int_equal(propose(fixture, newer[i], 9), 0);
+    for (size_t i = 0; i < sizeof schemas / sizeof schemas[0]; i++) {
+        assert_int_equal(propose(fixture, schemas[i], 9), 0);
     }
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_aggregates_that_were_not_scanned, open_fixture, close_fixture),
-        cmocka_unit_test_setup_teardown(test_an_older_region, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_inherited_names_and_nested_rules_are_accepted, open_fixture,
+                                        close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -176,20 +176,28 @@ static void pass(struct cluster *cluster, uint64_t ms) {
     }
 }
 
-/* Every author has declared the feature level. No batch depends on this node's, so no proof needs its vote. */
-static int setup(void **state) {
+static void join(struct cluster *cluster, uint32_t number) {
+    struct gs_buffer level = {0};
+    gs_write_uint(&level, GS_FORM_OLDEST_PEER);
+    assert_true(set_member(cluster, number, "reads", &level));
+}
+
+static int setup_unseen(void **state) {
     struct cluster *cluster = calloc(1, sizeof *cluster);
     assert_non_null(cluster);
     core_open(&cluster->fixture, 0);
-    cluster->fixture.config.reads = GS_FORM_SUSPENSIONS;
     cluster->suspended = cluster->fixture.authors[ABSENT].keys.public_key;
     restart(cluster);
-    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
-        struct gs_buffer level = {0};
-        gs_write_uint(&level, GS_FORM_SUSPENSIONS);
-        assert_true(set_member(cluster, i, "reads", &level));
-    }
     *state = cluster;
+    return 0;
+}
+
+/* Every author has joined. No batch depends on this node's, so no proof needs its vote. */
+static int setup(void **state) {
+    setup_unseen(state);
+    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
+        join(*state, i);
+    }
     return 0;
 }
 
@@ -571,14 +579,13 @@ static void test_a_notice_expires_only_if_its_sender_responds_without_it(void **
     assert_true(gs_failure_peer_works(core, key));
 }
 
-/* No member has the feature level of notices, so none would vote. */
-static void test_a_failed_region_is_not_suspended_among_older_members(void **state) {
+static void test_a_failed_region_can_be_suspended_although_it_responds(void **state) {
     struct cluster *cluster = *state;
     assert_true(gs_suspension_is_possible(cluster->fixture.core, &cluster->suspended));
     core_link(&cluster->fixture, ABSENT, NULL, 0);
     send_notice(cluster, ABSENT, GS_FAILURE_STORE);
     assert_true(gs_failure_peer_is_down(cluster->fixture.core, &cluster->suspended));
-    assert_false(gs_suspension_is_possible(cluster->fixture.core, &cluster->suspended));
+    assert_true(gs_suspension_is_possible(cluster->fixture.core, &cluster->suspended));
 }
 
 /* A process that cannot open its store accepts links, and sends nothing. */
@@ -601,13 +608,49 @@ static void test_a_failed_region_requests_no_lease(void **state) {
         const struct gs_buffer *sent = &cluster->fixture.update.sends[i].message;
         struct gs_message message = {0};
         assert_int_equal(gs_message_decode(sent->bytes, sent->length, &message), 0);
-        assert_int_not_equal(message.kind, GS_MESSAGE_LEASE); /* these peers are too old for a notice */
+        assert_false(message.kind == GS_MESSAGE_LEASE && message.ask.lease.asks);
         gs_message_close(&message);
     }
     core_settle(&cluster->fixture);
     gs_failure_set_probe(cluster->fixture.core, false);
     grant(cluster, await_request(cluster));
     assert_false(is_fenced(cluster));
+}
+
+static void test_nothing_is_fenced_or_suspended_before_every_region_has_joined(void **state) {
+    struct cluster *cluster = *state;
+    cluster->fixture.config.suspend_after_ms = PERIOD_MS;
+    restart(cluster);
+    join(cluster, DRIVER);
+    join(cluster, VOTER);
+    core_write(&cluster->fixture, "a", "[{'op':'set','path':'/x','value':1}]");
+    pass(cluster, PERIOD_MS);
+    assert_int_equal(gs_peer_lease_period_ms(cluster->fixture.core), 0);
+    assert_false(gs_suspension_is_possible(cluster->fixture.core, &cluster->suspended));
+    join(cluster, ABSENT);
+    pass(cluster, 4 * TICK_MS);
+    assert_int_equal(gs_peer_lease_period_ms(cluster->fixture.core), PERIOD_MS);
+    assert_true(gs_suspension_is_possible(cluster->fixture.core, &cluster->suspended));
+}
+
+static void test_a_region_that_has_not_joined_is_not_asked_for_a_lease(void **state) {
+    struct cluster *cluster = *state;
+    cluster->fixture.config.suspend_after_ms = PERIOD_MS;
+    restart(cluster);
+    join(cluster, DRIVER);
+    (void)await_request(cluster);
+    for (uint32_t requests = 0; requests < 2;) {
+        core_tick(&cluster->fixture, TICK_MS);
+        for (uint32_t i = 0; i < cluster->fixture.update.send_count; i++) {
+            const struct gs_core_send *send = &cluster->fixture.update.sends[i];
+            struct gs_message message = {0};
+            assert_int_equal(gs_message_decode(send->message.bytes, send->message.length, &message), 0);
+            assert_true(message.kind != GS_MESSAGE_LEASE || send->peer == DRIVER + 1);
+            requests += message.kind == GS_MESSAGE_LEASE ? 1 : 0;
+            gs_message_close(&message);
+        }
+        core_settle(&cluster->fixture);
+    }
 }
 
 static void assert_broken(const struct cluster *cluster, const char *name) {
@@ -650,6 +693,7 @@ static void test_the_invariants_notice_a_home_that_is_used_after_the_hold(void *
 }
 
 #define SUSPENSION(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+#define UNSEEN(test) cmocka_unit_test_setup_teardown(test, setup_unseen, teardown)
 #define LEASE(test) cmocka_unit_test_setup_teardown(test, setup_fenced, teardown)
 
 int main(void) {
@@ -673,11 +717,13 @@ int main(void) {
         SUSPENSION(test_a_third_member_acknowledges_the_end_at_once),
         SUSPENSION(test_a_node_does_not_vote_within_the_period_after_its_start),
         SUSPENSION(test_a_notice_expires_only_if_its_sender_responds_without_it),
-        SUSPENSION(test_a_failed_region_is_not_suspended_among_older_members),
+        SUSPENSION(test_a_failed_region_can_be_suspended_although_it_responds),
         SUSPENSION(test_a_silent_link_is_no_return),
         SUSPENSION(test_the_invariants_notice_a_wrong_count_and_a_second_vote),
         SUSPENSION(test_the_invariants_notice_a_home_that_is_used_after_the_hold),
         SUSPENSION(test_only_a_region_that_is_not_suspended_can_dismiss_this_one),
+        UNSEEN(test_nothing_is_fenced_or_suspended_before_every_region_has_joined),
+        UNSEEN(test_a_region_that_has_not_joined_is_not_asked_for_a_lease),
         LEASE(test_a_failed_region_requests_no_lease),
         LEASE(test_a_late_grant_gives_no_lease),
         LEASE(test_a_grant_for_another_origin_gives_no_lease),

@@ -45,11 +45,10 @@ static int close_fixture(void **state) {
     return 0;
 }
 
-/* A region that reads what we send, or only up to another form. */
-static void link_up(struct core_fixture *fixture, uint32_t author, uint64_t reads) {
+static void link_up(struct core_fixture *fixture, uint32_t author) {
     core_link(fixture, author, NULL, 0);
     core_deliver(fixture, author, GS_BATCHES_LAST, NULL, 0);
-    core_declare(fixture, author, reads);
+    core_declare(fixture, author, GS_FORM_OLDEST_PEER);
 }
 
 /* A write that is answered in its step, without anything for the store. */
@@ -207,7 +206,7 @@ static void test_it_ends_after_its_last_write(void **state) {
 /* The shell is to call when the first one ends, in whatever order they were written. */
 static void test_ends_come_in_their_order(void **state) {
     struct core_fixture *fixture = *state;
-    link_up(fixture, 0, GS_FORM_VOLATILE);
+    link_up(fixture, 0);
     for (int i = 0; i < 50; i++) {
         char id[8];
         snprintf(id, sizeof id, "%d", i);
@@ -227,8 +226,8 @@ static void test_ends_come_in_their_order(void **state) {
 
 static void test_the_greatest_stamp_wins_whole(void **state) {
     struct core_fixture *fixture = *state;
-    link_up(fixture, 0, GS_FORM_VOLATILE);
-    link_up(fixture, 1, GS_FORM_VOLATILE);
+    link_up(fixture, 0);
+    link_up(fixture, 1);
     uint64_t now = fixture->now_ms;
     write_now(fixture, "a", "[{'op':'set','path':'/mine','value':1}]");
     say(fixture, (struct said){.number = 1, .id = "a", .value = 2, .written_ms = now - 1, .left_ms = 5000});
@@ -255,7 +254,7 @@ static void test_the_greatest_stamp_wins_whole(void **state) {
 
 static void test_a_deletion_keeps_older_states_away(void **state) {
     struct core_fixture *fixture = *state;
-    link_up(fixture, 0, GS_FORM_VOLATILE);
+    link_up(fixture, 0);
     write_now(fixture, "a", "[{'op':'set','path':'/x','value':1}]");
     int answered = 0;
     struct gs_command *command = core_write_new(1, &answered);
@@ -275,8 +274,7 @@ static void test_a_deletion_keeps_older_states_away(void **state) {
 
 static void test_many_changes_are_one_message(void **state) {
     struct core_fixture *fixture = *state;
-    link_up(fixture, 0, GS_FORM_VOLATILE);
-    link_up(fixture, 1, GS_FORM_VOLATILE - 1);
+    link_up(fixture, 0);
     for (int i = 0; i < 10; i++) {
         write_now(fixture, i % 2 == 0 ? "a" : "b", "[{'op':'increment','path':'/x','by':1}]");
         assert_int_equal(got_of(fixture, 0).messages, 0);
@@ -287,14 +285,13 @@ static void test_many_changes_are_one_message(void **state) {
     assert_int_equal(got.states, 2);
     assert_int_equal(got.version, 5);
     assert_int_equal(got.left_ms, TTL_MS - GS_VOLATILE_BUNDLE_MS);
-    assert_int_equal(got_of(fixture, 1).messages, 0); /* it could not read it */
     core_tick(fixture, 2 * GS_VOLATILE_BUNDLE_MS);
     assert_int_equal(got_of(fixture, 0).messages, 0);
 }
 
 static void test_a_slow_region_gets_the_newest(void **state) {
     struct core_fixture *fixture = *state;
-    link_up(fixture, 0, GS_FORM_VOLATILE);
+    link_up(fixture, 0);
     uint32_t messages = 0;
     for (int i = 0; i < 2 * GS_VOLATILE_BUNDLES_MAX; i++) {
         write_now(fixture, "a", "[{'op':'increment','path':'/x','by':1}]");
@@ -323,7 +320,7 @@ static void send_three(struct core_fixture *fixture) {
 
 static void test_what_was_lost_is_said_again(void **state) {
     struct core_fixture *fixture = *state;
-    link_up(fixture, 0, GS_FORM_VOLATILE);
+    link_up(fixture, 0);
     send_three(fixture);
     say(fixture, (struct said){.seen = 1});
     core_tick(fixture, GS_VOLATILE_BUNDLE_MS);
@@ -344,7 +341,7 @@ static void test_what_was_lost_is_said_again(void **state) {
 
 static void test_silence_is_loss(void **state) {
     struct core_fixture *fixture = *state;
-    link_up(fixture, 0, GS_FORM_VOLATILE);
+    link_up(fixture, 0);
     send_three(fixture);
     uint32_t states = 0;
     for (int i = 0; i < 9; i++) {
@@ -362,7 +359,7 @@ static void test_silence_is_loss(void **state) {
 
 static void test_what_came_is_confirmed(void **state) {
     struct core_fixture *fixture = *state;
-    link_up(fixture, 0, GS_FORM_VOLATILE);
+    link_up(fixture, 0);
     say(fixture, (struct said){.number = 1, .id = "a", .value = 1, .written_ms = fixture->now_ms, .left_ms = 5000});
     core_tick(fixture, GS_VOLATILE_BUNDLE_MS);
     struct got got = got_of(fixture, 0);
@@ -376,10 +373,10 @@ static void test_what_came_is_confirmed(void **state) {
 
 static void test_a_new_link_begins_with_all_that_lives(void **state) {
     struct core_fixture *fixture = *state;
-    link_up(fixture, 0, GS_FORM_VOLATILE);
+    link_up(fixture, 0);
     say(fixture, (struct said){.number = 1, .id = "a", .value = 1, .written_ms = fixture->now_ms, .left_ms = 5000});
     core_step(fixture, (struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = 1}});
-    link_up(fixture, 1, GS_FORM_VOLATILE); /* the writer is gone */
+    link_up(fixture, 1); /* the writer is gone */
     core_tick(fixture, GS_VOLATILE_BUNDLE_MS);
     struct got got = got_of(fixture, 1);
     assert_int_equal(got.states, 1);
@@ -389,8 +386,8 @@ static void test_a_new_link_begins_with_all_that_lives(void **state) {
 /* It may have died between telling us and telling the others. */
 static void test_the_last_words_of_a_region_are_passed_on(void **state) {
     struct core_fixture *fixture = *state;
-    link_up(fixture, 0, GS_FORM_VOLATILE);
-    link_up(fixture, 1, GS_FORM_VOLATILE);
+    link_up(fixture, 0);
+    link_up(fixture, 1);
     say(fixture, (struct said){.number = 1, .id = "b", .value = 1, .written_ms = fixture->now_ms, .left_ms = TTL_MS});
     core_tick(fixture, GS_VOLATILE_BUNDLE_MS);
     for (int i = 0; i < 6; i++) {
@@ -409,8 +406,8 @@ static void test_the_last_words_of_a_region_are_passed_on(void **state) {
 
 static void test_what_others_wrote_goes_to_who_asks(void **state) {
     struct core_fixture *fixture = *state;
-    link_up(fixture, 0, GS_FORM_VOLATILE);
-    link_up(fixture, 1, GS_FORM_VOLATILE);
+    link_up(fixture, 0);
+    link_up(fixture, 1);
     core_tick(fixture, 1000);
     say(fixture, (struct said){.number = 1, .id = "a", .value = 1, .written_ms = fixture->now_ms, .left_ms = 5000});
     core_tick(fixture, GS_VOLATILE_BUNDLE_MS);
@@ -426,7 +423,7 @@ static void test_what_others_wrote_goes_to_who_asks(void **state) {
 
 static void test_times_that_cannot_be_are_refused(void **state) {
     struct core_fixture *fixture = *state;
-    link_up(fixture, 0, GS_FORM_VOLATILE);
+    link_up(fixture, 0);
     uint64_t skew = fixture->config.max_skew_ms;
     uint64_t now = fixture->now_ms;
     say(fixture, (struct said){.number = 1, .id = "a", .value = 1, .written_ms = now + skew + 1, .left_ms = 5000});
@@ -538,18 +535,6 @@ static void test_rights_are_everybodys(void **state) {
     assert_reads(fixture, "\"state\":{}");
 }
 
-static void test_no_region_would_take_it_for_durable(void **state) {
-    struct core_fixture *fixture = *state;
-    const struct gs_slice type = gs_slice_make("new", 3);
-    struct gs_problem problem = {0};
-    assert_int_equal(gs_volatile_admit(fixture->core, type, 1000, &problem), 0); /* nobody else has written yet */
-    link_up(fixture, 0, GS_FORM_VOLATILE);
-    assert_int_equal(gs_volatile_admit(fixture->core, type, 1000, &problem), 0);
-    link_up(fixture, 1, GS_FORM_VOLATILE - 1);
-    assert_int_equal(gs_volatile_admit(fixture->core, type, 1000, &problem), GS_EOLDREGION);
-    assert_int_equal(gs_volatile_admit(fixture->core, type, 0, &problem), 0);
-}
-
 static void test_too_large(void **state) {
     struct core_fixture *fixture = *state;
     size_t length = GS_VOLATILE_AGGREGATE_BYTES_MAX;
@@ -576,7 +561,7 @@ static uint64_t create_owned(struct core_fixture *fixture) {
 
 static void test_a_change_of_access_wins_over_later_writes(void **state) {
     struct core_fixture *fixture = *state;
-    link_up(fixture, 0, GS_FORM_ACCESS_CLOCKS);
+    link_up(fixture, 0);
     const uint64_t created_ms = create_owned(fixture);
     assert_int_equal(got_of(fixture, 0).access_ms, created_ms);
     struct said said = {.number = 1, .id = "a", .value = 2, .written_ms = created_ms + 1, .left_ms = 5000};
@@ -592,22 +577,6 @@ static void test_a_change_of_access_wins_over_later_writes(void **state) {
     said.access_ms = fixture->now_ms;
     say(fixture, said);
     assert_reads(fixture, "{\"x\":2}");
-}
-
-static void test_the_latest_write_wins_beside_an_older_version(void **state) {
-    struct core_fixture *fixture = *state;
-    link_up(fixture, 0, GS_FORM_ACCESS_CLOCKS);
-    const uint64_t created_ms = create_owned(fixture);
-    link_up(fixture, 1, GS_FORM_ACCESS_CLOCKS - 1);
-    for (int i = 0; i < 100 && got_of(fixture, 1).states == 0; i++) {
-        core_tick(fixture, GS_VOLATILE_BUNDLE_MS);
-    }
-    assert_int_equal(got_of(fixture, 1).states, 1);
-    assert_int_equal(got_of(fixture, 1).access_ms, 0);
-    write_now(fixture, "a", "[{'op':'set','path':'/x','value':3}]");
-    say(fixture,
-        (struct said){.author = 1, .number = 1, .id = "a", .value = 2, .written_ms = created_ms + 1, .left_ms = 5000});
-    assert_reads(fixture, "\"x\":3");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_fixture, close_fixture)
@@ -632,10 +601,8 @@ int main(void) {
         TEST(test_all_or_none),
         TEST(test_what_needs_a_log_is_refused),
         TEST(test_rights_are_everybodys),
-        TEST(test_no_region_would_take_it_for_durable),
         TEST(test_too_large),
         TEST(test_a_change_of_access_wins_over_later_writes),
-        TEST(test_the_latest_write_wins_beside_an_older_version),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

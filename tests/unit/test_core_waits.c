@@ -2,6 +2,7 @@
 #include "tests/unit/core_fixture.h"
 
 #include "node/core/peers/forms.h"
+#include "node/core/peers/relay.h"
 #include "node/core/waits/confirmations.h"
 #include "node/core/waits/waits.h"
 
@@ -17,13 +18,12 @@ static int open_region(void **state, bool has_standbys) {
     gs_core_free(fixture->core);
     fixture->config.version = "9.1";
     fixture->config.has_standbys = has_standbys;
-    fixture->config.reads = GS_FORM_ASKS;
     assert_int_equal(gs_core_new(&fixture->config, &fixture->core), 0);
     assert_int_equal(core_start(fixture), 0);
     for (uint32_t i = 0; i < 2; i++) {
         core_link(fixture, i, NULL, 0);
         core_deliver(fixture, i, GS_BATCHES_LAST, NULL, 0);
-        core_declare(fixture, i, GS_FORM_ASKS);
+        core_declare(fixture, i, GS_FORM_OLDEST_PEER);
     }
     core_write(fixture, "hello", "[{'op':'set','path':'/x','value':1}]");
     *state = fixture;
@@ -145,12 +145,11 @@ static void test_the_refusal_comes_at_once(void **state) {
     core_settle(fixture);
     assert_refused(fixture, TAKE(31), "31 missing; region-1 holds 20, region-0 holds 10");
     core_step(fixture, (struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = 2}}); /* it is away */
+    const uint64_t search_end = gs_relay_search_end(fixture->core, &fixture->authors[1].keys.public_key);
+    core_tick(fixture, search_end - fixture->mono_ms); /* no other region has a path to it */
     assert_refused(fixture, TAKE(11), "region-1 holds 20");
-    core_declare(fixture, 0, 0); /* it could not read the question */
-    assert_refused(fixture, TAKE(1), "region-0 holds 10");
     push(fixture, 0, TAKE(10));
     core_settle(fixture);
-    core_declare(fixture, 0, GS_FORM_ASKS);
     assert_refused(fixture, TAKE(1), "region-1 holds 20");
 }
 

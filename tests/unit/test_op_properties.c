@@ -25,9 +25,6 @@ static void test_properties_agree_with_the_library(void **state) {
         REQUIRE(kind, (gs_op_size_of(kind) == GS_OP_SIZE_ENTRIES) == ((info->traits & GS_KIND_RUN) != 0));
         REQUIRE(kind, !(info->traits & GS_KIND_OWN) || gs_op_has(kind, GS_OPS_SERVER_ONLY));
         REQUIRE(kind, (info->type != GS_TYPE_LIST && kind != GS_OP_RESTORE) || gs_op_has(kind, GS_OPS_NEEDS_TURN));
-        if (info->form != NULL && gs_type_feature_level(info->type) > 0) {
-            REQUIRE(kind, gs_op_has(kind, GS_OPS_NEEDS_LEVEL));
-        }
     }
 }
 

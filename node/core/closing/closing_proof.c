@@ -5,7 +5,6 @@
 #include "node/core/closing/suspension.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/witness.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 
 #include <string.h>
@@ -74,12 +73,10 @@ bool gs_proof_is_live(const struct gs_core *core, const struct gs_past *past, co
 }
 
 /* Votes that come when a proposal has led to a closing already are not noted (closing.c): a region that joins later
- * votes so. What its batches depend on tells. Older versions ask for the note, so who writes a closing does the same
- * for as long as there are some. */
+ * votes so. What its batches depend on tells. */
 static bool has_voted_late(const struct gs_core *core, const struct gs_past *past, const struct gs_proposal *proposal,
                            const gs_public_key *key) {
-    bool counts = proposal->over && (past->head != NULL || gs_forms_may_write(core, GS_FORM_VOTES));
-    for (uint32_t i = 0; counts && i < core->origins.count; i++) {
+    for (uint32_t i = 0; proposal->over && i < core->origins.count; i++) {
         const struct gs_origin_state *voter = core->origins.list[i];
         uint64_t seq = same_key(&voter->key, key) ? gs_past_seq(core, past, &voter->origin) : 0;
         uint64_t known = 0;
@@ -198,14 +195,14 @@ static bool gives_way(const struct gs_core *core, const struct gs_past *past, co
     return false;
 }
 
-/* True if `key` has replaced the heir of a retired key by rotation. Older versions do not accept its proposals. */
+/* True if `key` has replaced the heir of a retired key by rotation. */
 static bool follows_heir(const struct gs_core *core, const struct gs_past *past, const gs_public_key *key,
                          const gs_public_key *retired_key) {
     for (uint32_t i = 0; i < core->closings->retired_count; i++) {
         const struct gs_retired *retired = &core->closings->retired[i];
         if (same_key(&retired->key, retired_key) && is_past(core, past, &retired->by, retired->seq) &&
             gs_trust_follows(core->config.trust, key, &retired->heir)) {
-            return past->head != NULL || gs_forms_may_write(core, GS_FORM_RELAYS);
+            return true;
         }
     }
     return false;

@@ -8,7 +8,6 @@
 #include "node/core/log/away.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
-#include "node/core/peers/forms.h"
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/left_behind.h"
@@ -112,7 +111,7 @@ bool gs_confirm_covers(const struct gs_core *core, const struct gs_origin_state 
     for (uint32_t i = 0; i < core->unconfirmed->count; i++) {
         const struct gs_unconfirmed_origin *entry = &core->unconfirmed->origins[i];
         if (entry->is_confirmed && gs_origin_equal(&entry->origin, &origin->origin)) {
-            return is_confirmable(core, entry) && gs_forms_may_write(core, GS_FORM_CONFIRMATIONS);
+            return is_confirmable(core, entry);
         }
     }
     return false;
@@ -132,13 +131,8 @@ int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *pro
         struct gs_unconfirmed_origin *entry = &core->unconfirmed->origins[i];
         if (!is_confirmable(core, entry)) {
             closed = closed || (entry->is_confirmed && gs_closing_find(core, &entry->origin) != NULL);
-        } else if (gs_forms_may_write(core, GS_FORM_CONFIRMATIONS)) {
-            entry->is_confirmed = open = true;
         } else {
-            const char *region = gs_forms_who_lacks(core, GS_FORM_CONFIRMATIONS);
-            return gs_problem_set(problem, GS_EOLDREGION, NULL,
-                                  "region %s has not declared a version that supports disk confirmation",
-                                  region != NULL ? region : core->origins.self->region);
+            entry->is_confirmed = open = true;
         }
     }
     if (!open && !closed) {

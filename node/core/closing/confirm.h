@@ -47,7 +47,7 @@ void gs_confirm_recover(struct gs_core *core, struct gs_slice note);
 const char *gs_confirm_awaited(const struct gs_core *core);
 /* Accepts an operator's confirmation that this disk has all events of the region's earlier incarnations. The call is
  * idempotent. Sets `*ret_done` if their rights and homes have passed to the current incarnation. Returns 0, or
- * GS_ENOTFOUND, GS_EOLDREGION, GS_ERETIRED or GS_EBUSY with a `problem`. */
+ * GS_ENOTFOUND, GS_ERETIRED or GS_EBUSY with a `problem`. */
 int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *problem);
 /* Handles GS_COMMAND_CONFIRM_DISK, an operator's confirmation that this disk is complete. Responds at once with the
  * result of gs_confirm_disk, or with an error while the store is unavailable. */

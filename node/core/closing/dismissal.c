@@ -8,7 +8,6 @@
 #include "node/core/log/base.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
-#include "node/core/peers/forms.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 
@@ -50,7 +49,7 @@ static bool has_stored_closings(const struct gs_core *core, const gs_public_key 
 bool gs_dismissal_write(const struct gs_core *core, const gs_public_key *key, struct gs_buffer *out) {
     const bool is_final = gs_closing_is_over(core, key) && has_stored_closings(core, key);
     const bool has_ended = has_stored_retirement(core, key) || (is_final && gs_closing_is_succeeded(core, key));
-    if (!has_ended || core->mode.recovering || core->mode.retired || !gs_forms_may_send(core, key, GS_FORM_RELAYS)) {
+    if (!has_ended || core->mode.recovering || core->mode.retired) {
         return false;
     }
     struct gs_vector finals = {0};

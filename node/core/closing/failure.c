@@ -3,7 +3,6 @@
 #include "node/core/closing/lease.h"
 #include "node/core/closing/private.h"
 #include "node/core/closing/suspension.h"
-#include "node/core/peers/forms.h"
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 
@@ -79,7 +78,7 @@ bool gs_failure_peer_is_down(const struct gs_core *core, const gs_public_key *ke
     return peer != NULL ? peer->failure.is_lasting : !gs_peer_lease_responds(core, key);
 }
 
-/* A notice is a grant for no origin, which release 0.5 ignores. */
+/* A notice is a grant for no origin. */
 bool gs_failure_take_notice(const struct gs_core *core, struct gs_peer_state *peer, const struct gs_lease_word *word) {
     const bool is_notice = !word->asks && gs_origin_equal(&word->origin, &no_origin);
     if (is_notice) {
@@ -127,7 +126,7 @@ int gs_failure_step(struct gs_core *core, struct gs_update *update) {
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < gs_relay_peer_count(core); i++) {
         struct gs_peer_state *peer = gs_relay_peer_at(core, i);
-        if ((is_due || peer->up_mono_ms == core->mono_ms) && gs_forms_may_send(core, &peer->key, GS_FORM_FAILURES)) {
+        if (is_due || peer->up_mono_ms == core->mono_ms) {
             struct gs_buffer message = {0};
             gs_message_write_lease(&notice, &message);
             error = gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);

@@ -5,7 +5,7 @@
 #include "node/core/closing/suspension.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
-#include "node/core/peers/forms.h"
+#include "node/core/peers/joining.h"
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -50,9 +50,19 @@ static bool has_three_members(const struct gs_core *core) {
     return others >= 2;
 }
 
+/* A suspension needs the vote of a member that has not joined, so a fence would protect nothing until it does. A period
+ * that is declared stays while such a key is added to three regions. */
 uint64_t gs_peer_lease_wanted_ms(const struct gs_core *core) {
-    const uint64_t ms = core->config.suspend_after_ms;
-    return ms > 0 && has_three_members(core) && gs_forms_may_write(core, GS_FORM_SUSPENSIONS) ? ms : 0;
+    uint32_t others = 0;
+    uint32_t joined = 0;
+    for (uint32_t i = 0; core->config.suspend_after_ms > 0 && i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        if (gs_stable_counts(core, trusted)) {
+            others++;
+            joined += gs_joining_has_written(core, &trusted->key) ? 1 : 0;
+        }
+    }
+    return joined >= 2 && (joined == others || gs_peer_lease_period_ms(core) > 0) ? core->config.suspend_after_ms : 0;
 }
 
 bool gs_peer_lease_responds(const struct gs_core *core, const gs_public_key *key) {
@@ -250,7 +260,7 @@ int gs_peer_lease_tick(struct gs_core *core, struct gs_update *update) {
     int error = 0;
     for (uint32_t i = 0; error == 0 && asks && i < gs_relay_peer_count(core); i++) {
         struct gs_peer_state *peer = gs_relay_peer_at(core, i);
-        if (gs_forms_may_send(core, &peer->key, GS_FORM_SUSPENSIONS)) {
+        if (gs_joining_has_written(core, &peer->key)) { /* the voters may not trust a new key yet */
             struct gs_buffer message = {0};
             gs_message_write_lease(&word, &message);
             error = gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);

@@ -9,7 +9,6 @@
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
-#include "node/core/peers/forms.h"
 #include "node/core/peers/joining.h"
 #include "node/core/peers/members.h"
 #include "node/core/receive/ack.h"
@@ -104,16 +103,10 @@ static int check(const struct gs_core *core, const gs_public_key *key, struct gs
                               "%s cannot vote until its earlier incarnation is closed; see `confirm-disk`",
                               core->origins.self->region);
     }
-    /* A member that ignores the notices of a failure would never vote against a region that responds. */
-    const bool is_reachable = gs_failure_reason(core, key) != NULL;
-    const uint32_t form = is_reachable ? GS_FORM_FAILURES : GS_FORM_SUSPENSIONS;
-    const char *old = gs_forms_who_lacks(core, form);
-    return gs_forms_may_write(core, form)
-               ? 0
-               : gs_problem_set(problem, GS_EOLDREGION, NULL,
-                                "%s does not report a version that supports suspensions%s",
-                                old != NULL ? old : core->origins.self->region,
-                                is_reachable ? " of a reachable region: stop that region's node first" : "");
+    /* The members have not agreed to go on without that region, and one of release 0.7 would not vote. */
+    const char *awaited = gs_joining_find_awaited(core);
+    return awaited == NULL ? 0
+                           : gs_problem_set(problem, GS_ESUSPEND, NULL, "%s has not joined the cluster yet", awaited);
 }
 
 /* Returns the last step of `driver` that the suspended region must have applied: the hold, or a closing, such as the

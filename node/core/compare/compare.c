@@ -8,7 +8,6 @@
 #include "node/core/exchange/update.h"
 #include "node/core/forks/forks.h"
 #include "node/core/log/keeping.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/giving.h"
@@ -85,6 +84,7 @@ struct gs_comparison *gs_comparison_new(struct gs_core *core, gs_peer peer, uint
         c->peer = peer;
         c->session = session;
         c->fresh = fresh;
+        c->fingerprints = true;
         c->stage = fresh ? GS_COMPARING_SCRUB : GS_COMPARING_TREE;
         c->scrub_passes = fresh ? gs_scrub_begin(core) : 0;
         c->deadline_mono_ms = core->mono_ms + GS_COMPARE_IDLE_MS;
@@ -98,9 +98,7 @@ struct gs_comparison *gs_comparison_begin(struct gs_core *core, gs_peer peer, st
     gs_rng_bytes(&core->rng, &session, sizeof session);
     struct gs_comparison *c = gs_comparison_new(core, peer, session, fresh);
     if (c != NULL) {
-        const struct gs_peer_state *other = gs_peer_find(core, peer);
         c->verify = verify;
-        c->fingerprints = other != NULL && gs_forms_may_send(core, &other->key, GS_FORM_FINGERPRINTS);
     }
     return c;
 }
@@ -228,7 +226,7 @@ int gs_compares_ask_slot(struct gs_core *core, struct gs_comparison *comparison,
     memcpy(rebuild.like.key, gs_digest_flushed_tree(core)->key, sizeof rebuild.like.key);
     rebuild.number = ++compares->rebuild_numbers * GS_REBUILDS_MAX + (uint64_t)(slot - compares->slots);
     memcpy(rebuild.name, slot->name, sizeof rebuild.name);
-    if (slot->use == GS_REBUILD_GIVE && comparison->fingerprints) { /* older peers cannot read a state in parts */
+    if (slot->use == GS_REBUILD_GIVE) {
         rebuild.kept_version = find_unchanged_version(core, comparison, slot->name);
     }
     int error = gs_update_rebuild(update, &rebuild);
@@ -404,8 +402,9 @@ bool gs_compares_want_whole(const struct gs_core *core) {
     return wanted;
 }
 
-const struct gs_digest_tree *gs_comparison_choose(const struct gs_comparison *comparison,
-                                                  const struct gs_digest_trees *trees) {
+/* Returns NULL if the tree that the session needs is not among them. */
+static const struct gs_digest_tree *choose_tree(const struct gs_comparison *comparison,
+                                                const struct gs_digest_trees *trees) {
     return comparison->fingerprints ? &trees->own : trees->whole.is_whole ? &trees->whole : NULL;
 }
 
@@ -414,7 +413,7 @@ int gs_compares_take(struct gs_core *core, const struct gs_digest_trees *trees, 
     for (int i = 0; error == 0 && i < GS_COMPARES_MAX; i++) {
         struct gs_comparison *c = core->compares->sessions[i];
         if (c != NULL && c->stage == GS_COMPARING_TREE) {
-            error = got_tree(core, c, gs_comparison_choose(c, trees), update);
+            error = got_tree(core, c, choose_tree(c, trees), update);
         }
     }
     return error;

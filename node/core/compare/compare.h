@@ -57,7 +57,7 @@ struct gs_comparison {
     uint64_t session; /* on the wire */
     enum gs_compare_stage stage;
     bool fresh;            /* memory is scrubbed (digest.h) before the tree is taken, on both sides */
-    bool fingerprints;     /* both sides know them; else the tree is that of digest/whole.h */
+    bool fingerprints;     /* false if the peer has asked for the tree of digest/whole.h */
     uint64_t scrub_passes; /* to wait for */
     struct gs_digest_tree tree;
     struct gs_vector vector; /* ours, of the tree */
@@ -105,9 +105,6 @@ int gs_compares_tick(struct gs_core *core, struct gs_update *update);
 void gs_compares_peer_down(struct gs_core *core, gs_peer peer);
 /* Does a session wait for a tree without fingerprints? */
 bool gs_compares_want_whole(const struct gs_core *core);
-/* The one that the session takes; NULL if it is not among them. */
-const struct gs_digest_tree *gs_comparison_choose(const struct gs_comparison *comparison,
-                                                  const struct gs_digest_trees *trees);
 /* Trees were taken at core->log.stored. */
 int gs_compares_take(struct gs_core *core, const struct gs_digest_trees *trees, struct gs_update *update);
 

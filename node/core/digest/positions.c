@@ -17,7 +17,7 @@ static int take_trees(struct gs_core *core, struct gs_digest_trees *ret_trees) {
     struct gs_digest_trees trees = {0};
     int error = gs_digest_flush(core);
     bool is_free = core->digest->fingerprinted.count == 0;
-    if (error == 0 && (is_free || gs_compares_want_whole(core) || gs_whole_is_common(core))) {
+    if (error == 0 && (is_free || gs_compares_want_whole(core))) {
         error = gs_whole_tree(core, &trees.whole) == GS_ENOMEM ? GS_ENOMEM : 0;
     }
     if (error == 0) {
@@ -50,10 +50,8 @@ int gs_digest_sealed(struct gs_core *core) {
     return error;
 }
 
-/* Responds with the root of the tree that all regions can compute. */
 static int respond(struct gs_core *core, struct gs_command *command, const struct gs_digest_trees *trees,
                    struct gs_update *update) {
-    const struct gs_digest_tree *tree = trees->whole.is_whole && gs_whole_is_common(core) ? &trees->whole : &trees->own;
     struct gs_report report = {.core = core, .arena = &command->arena};
     struct gs_digest_result *result = &command->result.digest;
     const struct gs_vector *stored = &core->log.stored;
@@ -65,7 +63,7 @@ static int respond(struct gs_core *core, struct gs_command *command, const struc
     command->error = GS_ENOMEM;
     if (vector != NULL && heads != NULL && report.error == 0) {
         *vector = (struct gs_vector){.heads = heads, .count = stored->count};
-        command->error = gs_digest_attest(core, tree, vector, &result->attestation);
+        command->error = gs_digest_attest(core, &trees->own, vector, &result->attestation);
     }
     return gs_update_answer(update, command);
 }

@@ -2,15 +2,10 @@
 
 #include "node/core/cold/cold.h"
 #include "node/core/digest/private.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 
 #include <string.h>
-
-bool gs_whole_is_common(const struct gs_core *core) {
-    return core->config.reads < GS_FORM_FINGERPRINTS || gs_forms_who_is_too_old(core, GS_FORM_FINGERPRINTS) != NULL;
-}
 
 static int hash_whole(const struct gs_core *core, const struct gs_digest_tree *tree, const struct gs_cell *cell,
                       gs_hash *ret_hash) {

@@ -1,10 +1,9 @@
-/* Builds the Merkle tree that versions before the feature level GS_FORM_FINGERPRINTS use for digests. Each of its
- * leaves hashes an aggregate's whole state.
+/* Builds the Merkle tree of release 0.1, each of whose leaves hashes an aggregate's whole state.
  *
  * The core's own tree represents a large aggregate by a *fingerprint*, which is computed from the hashes of its parts
- * (globalstate/parts.h). The core derives the older tree from its own to compare with an older region, or to verify an
- * older version's attestation. This rehashes each large aggregate that has changed since the last derivation, and
- * blocks on the store if that aggregate is evicted. */
+ * (globalstate/parts.h). The core derives the older tree from its own to verify a stored attestation, and for a peer of
+ * release 0.7, which asks for it while it lacks this node's declaration. This rehashes each large aggregate that has
+ * changed since the last derivation, and blocks on the store if that aggregate is evicted. */
 #ifndef GS_NODE_CORE_DIGEST_WHOLE_H
 #define GS_NODE_CORE_DIGEST_WHOLE_H
 
@@ -23,9 +22,6 @@ struct gs_fingerprinted {
     uint32_t count, capacity;
 };
 
-/* True if digests must use the older format, which hashes each aggregate whole, because some region is known not to
- * support hashing in parts (GS_FORM_FINGERPRINTS). */
-bool gs_whole_is_common(const struct gs_core *core);
 /* Builds the Merkle tree of the current state in the format of older versions, which hash each aggregate whole. Call it
  * directly after gs_digest_flush, and close `ret_tree` afterward. Returns 0, GS_ENOMEM, or the error from reading an
  * evicted aggregate. */

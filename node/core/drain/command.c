@@ -106,25 +106,27 @@ static int begin(struct asking *asking) {
         return 0;
     }
     const char *unlinked = gs_drain_find_unlinked(core);
-    const char *old = gs_forms_who_is_too_old(core, GS_FORM_DRAINS);
     const struct gs_origin_state *to = find_present(core, &target->key);
-    bool is_ready = to != NULL && gs_forms_may_write(core, GS_FORM_DRAINS);
+    const char *unseen = to == NULL ? target->region : gs_joining_find_awaited(core);
+    const bool is_late = asking->request->is_late;
+    /* A region that has never run stops counting when a majority of the new cluster has agreed on its members. */
+    const bool is_launching = !is_late && gs_joining_find_awaited(core) != NULL &&
+                              (gs_joining_has_majority(core) || gs_joining_is_arriving(core));
     if (unlinked != NULL && awaits_path(core)) {
         return 0; /* the caller asks again */
     }
-    if (unlinked != NULL) {
+    if (unlinked != NULL && !is_launching) {
         gs_problem_set(asking->problem, GS_ENOTLINKED, NULL, "%s has no link to this region; a drain needs all members",
                        unlinked);
         return 0;
     }
-    if (old != NULL || (!is_ready && asking->request->is_late)) {
-        old = old != NULL ? old : gs_forms_who_lacks(core, GS_FORM_DRAINS);
-        gs_problem_set(asking->problem, GS_EOLDREGION, NULL, "%s does not report a version that supports drains",
-                       old != NULL ? old : target->region);
+    if (unseen != NULL && is_late) {
+        gs_problem_set(asking->problem, GS_ENOTLINKED, NULL, "%s has not joined the cluster; a drain needs all members",
+                       unseen);
         return 0;
     }
     int error = gs_forms_join(core); /* in a new cluster, the others declare when they have this event */
-    if (error != 0 || !is_ready || (awaits_agreement(core) && !asking->request->is_late)) {
+    if (error != 0 || unseen != NULL || (awaits_agreement(core) && !is_late)) {
         return error;
     }
     error = gs_drain_write_begin(core, &to->origin, asking->request->actor);

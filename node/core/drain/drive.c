@@ -5,7 +5,6 @@
 #include "node/core/drain/private.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
-#include "node/core/peers/forms.h"
 #include "node/core/peers/joining.h"
 #include "node/core/peers/relay.h"
 #include "node/core/receive/ack.h"
@@ -140,8 +139,7 @@ static bool is_over(const struct gs_core *core, struct gs_drain *drain, const st
 static bool needs_renewal(const struct gs_core *core, const struct gs_drain *drain, const struct gs_origin_state *of) {
     return of->closed != 0 && drain == gs_drain_of_region(core, core->origins.self->region) &&
            gs_drain_of_origin(core, &core->origins.self->origin) == NULL &&
-           !(gs_drain_is_recalled(core, drain) && gs_drain_find_unlinked(core) == NULL) &&
-           gs_forms_may_write(core, GS_FORM_DRAINS);
+           !(gs_drain_is_recalled(core, drain) && gs_drain_find_unlinked(core) == NULL);
 }
 
 /* The drained region waits for a batch of every member that depends on the drain. */

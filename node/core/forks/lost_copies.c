@@ -5,7 +5,6 @@
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/private.h"
 #include "node/core/forks/saved_records.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 
 #include <sodium.h>
@@ -176,8 +175,7 @@ int gs_lost_copies_tick(struct gs_core *core, struct gs_update *update) {
     import->copies.offer_mono_ms = core->mono_ms + OFFER_MS;
     int error = apply_dismissals(core);
     for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
-        const struct gs_peer_state *peer = &core->peers.list[i];
-        error = gs_forms_may_send(core, &peer->key, GS_FORM_LOST_COPIES) ? offer(import, peer->id, update) : 0;
+        error = offer(import, core->peers.list[i].id, update);
     }
     return error;
 }

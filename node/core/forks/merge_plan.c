@@ -8,7 +8,6 @@
 #include "node/core/log/base.h"
 #include "node/core/origins/merged.h"
 #include "node/core/peers/clocks.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/show/erased_subjects.h"
 #include "node/core/state/erasure.h"
@@ -213,7 +212,7 @@ static int find_runs(struct gs_core *core) {
     struct gs_merged_run *items = gs_arena_alloc(&plan->arena, GS_MERGED_RUNS_MAX * sizeof *items);
     int error = items != NULL ? 0 : GS_ENOMEM;
     plan->own.items = items;
-    plan->own.keeps_ids = gs_forms_may_write(core, GS_FORM_KEPT_IDS);
+    plan->own.keeps_ids = true;
     for (uint32_t i = 0; error == 0 && i < plan->note_count; i++) {
         const struct gs_import_note *note = &core->import->notes[plan->notes[i].number];
         for (uint32_t j = 0; error == 0 && j < note->record_count; j++) {

@@ -12,7 +12,6 @@
 #include "node/core/closing/closing.h"
 #include "node/core/home/private.h"
 #include "node/core/origins/stable.h"
-#include "node/core/peers/forms.h"
 #include "node/core/peers/joining.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
@@ -239,13 +238,10 @@ int gs_home_next_step(const struct gs_core *core, const struct gs_home_type *hom
     return error;
 }
 
-int gs_homes_admit(const struct gs_core *core, struct gs_slice type, bool at_home, struct gs_problem *problem) {
-    const char *region = at_home ? gs_forms_who_is_too_old(core, GS_FORM_HOMES) : NULL;
+int gs_homes_admit(struct gs_slice type, bool at_home, struct gs_problem *problem) {
     if (at_home && type.length > GS_HOME_TYPE_MAX) {
         return gs_problem_set(problem, GS_EINVAL, "/writes", "\"home\" requires a type name of at most %d bytes",
                               GS_HOME_TYPE_MAX);
     }
-    return region == NULL ? 0
-                          : gs_problem_set(problem, GS_EOLDREGION, "/writes",
-                                           "%s runs a version that does not support homes", region);
+    return 0;
 }

@@ -4,11 +4,8 @@
 #include "node/core/home/home.h"
 #include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
-#include "node/core/peers/forms.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
-
-#include <string.h>
 
 bool gs_home_is_only_told(const struct gs_home_type *home) {
     /* A round is declared after its schema. If this node has part of the round and a different schema, its schema is
@@ -18,23 +15,9 @@ bool gs_home_is_only_told(const struct gs_home_type *home) {
             home->greatest.step < GS_HOME_OWNED);
 }
 
-/* A new region has not declared its feature level yet, but needs the announcement most. */
-static bool may_announce_to(const struct gs_core *core, const gs_public_key *key) {
-    for (uint32_t i = 0; i < core->origins.count; i++) {
-        const struct gs_origin_state *origin = core->origins.list[i];
-        if (memcmp(&origin->key, key, sizeof *key) == 0 && gs_vector_seq(&core->origins.applied, &origin->origin) > 0) {
-            return gs_forms_may_send(core, key, GS_FORM_HOMES);
-        }
-    }
-    return true;
-}
-
 int gs_homes_tell(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
     const struct gs_table *types = &core->homes->types;
     int error = 0;
-    if (types->count == 0 || !may_announce_to(core, &peer->key)) {
-        return 0;
-    }
     for (struct gs_table_entry *it = gs_table_next(types, NULL); it != NULL && error == 0;
          it = gs_table_next(types, it)) {
         const struct gs_home_type *home = (const struct gs_home_type *)it;

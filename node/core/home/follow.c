@@ -132,7 +132,7 @@ int gs_follow_ask(struct gs_core *core, struct gs_slice type, struct gs_slice id
     int error = 0;
     for (uint32_t i = 0; holder != NULL && i < gs_relay_peer_count(core) && error == 0; i++) {
         struct gs_peer_state *peer = gs_relay_peer_at(core, i);
-        if (peer == holder || (asks_all && gs_forms_may_send(core, &peer->key, GS_FORM_FOLLOWING))) {
+        if (peer == holder || asks_all) {
             struct gs_buffer message = {0};
             gs_message_write_home(&question, &message);
             error = gs_relay_ask(core, peer, GS_LANE_FRESH, &message, update);

@@ -9,7 +9,6 @@
 #include "node/core/home/loans.h"
 #include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
-#include "node/core/peers/forms.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/paths.h"
@@ -66,10 +65,6 @@ bool gs_home_is_down(const struct gs_core *core, const struct gs_origin_state *h
     return heard_ms != 0 && core->now_ms - heard_ms >= GS_HOME_DOWN_MS;
 }
 
-bool gs_home_is_reachable(const struct gs_core *core, const struct gs_origin_state *holder) {
-    return gs_relay_reaches(core, &holder->key) && gs_forms_may_send(core, &holder->key, GS_FORM_HOMES);
-}
-
 static void mark_unreachable(const struct gs_core *core, const struct gs_origin_state *holder, struct home *home) {
     char since[HLC_TEXT_SIZE] = "this region was started";
     home->away = true;
@@ -97,8 +92,7 @@ static void check_holder(const struct gathering *gathering, const struct gs_orig
     const struct gs_core *core = gathering->core;
     const struct gs_peer_state *peer = gs_relay_peer(core, &holder->key);
     bool large = is_large(gathering->command);
-    bool linked = peer != NULL && (large ? !gs_home_is_down(core, holder) : gs_detector_hears(core, peer)) &&
-                  gs_forms_may_send(core, &holder->key, GS_FORM_HOMES);
+    bool linked = peer != NULL && (large ? !gs_home_is_down(core, holder) : gs_detector_hears(core, peer));
     uint64_t silence_ms = large ? GS_HOME_DOWN_MS : GS_HOME_SILENCE_MS;
     const uint64_t search_end = gs_relay_search_end(core, &holder->key);
     home->holder = holder;
@@ -136,29 +130,16 @@ static int check_unheld(struct gathering *gathering, struct home *home) {
     return 0;
 }
 
-/* An older version transfers a home without recording a loan. Returns such a holder that the command has asked for the
- * home, or NULL. */
-static const struct gs_origin_state *find_unnamed_lender(const struct gathering *gathering, const struct home *home) {
-    const bool may_lack =
-        gathering->command->progress.write.need_count > 0 && !gs_forms_may_write(gathering->core, GS_FORM_RELAYS);
-    const struct gs_home_need *need =
-        may_lack ? gs_home_need_find(gathering->command, gs_home_name(home->type, home->id)) : NULL;
-    return need != NULL ? gs_registry_find(gathering->core, &need->old_holder) : NULL;
-}
-
 /* Makes the record of a home that is here say whether it stays after the write. */
 static int settle(const struct gathering *gathering, struct home *home) {
     struct gs_core *core = gathering->core;
     const bool is_lent = gs_loan_lender(core, home->type, home->id) != NULL;
-    const struct gs_origin_state *lender = is_lent ? NULL : find_unnamed_lender(gathering, home);
-    if (!is_lent && lender == NULL && gs_drains_open_count(core) == 0) {
+    if ((!is_lent && gs_drains_open_count(core) == 0) || gs_loan_is_wanted(core, gathering->command, home->change)) {
         return 0;
     }
     const bool has_room = core->log.writer.count + gathering->command->request.write.count + 1 < GS_BATCH_EVENTS_MAX;
     int error = 0;
-    if (gs_loan_is_wanted(core, gathering->command, home->change)) {
-        error = lender != NULL && has_room ? gs_home_owe(core, home->type, home->id, lender->region) : 0;
-    } else if (has_room) {
+    if (has_room) {
         error = gs_home_keep(core, home->type, home->id);
     } else if (is_lent) {
         home->here = false;
@@ -333,9 +314,7 @@ static int ask(const struct gathering *gathering, const struct home *home, struc
     }
     need->asked = mark;
     need->asked_of = home->holder->origin;
-    const bool records_loans = gs_forms_may_send(core, &home->holder->key, GS_FORM_RELAYS);
-    need->old_holder = records_loans ? need->old_holder : home->holder->origin;
-    const bool borrows = records_loans && gs_loan_is_wanted(core, gathering->command, home->change);
+    const bool borrows = gs_loan_is_wanted(core, gathering->command, home->change);
     bool all = gs_home_is_on_the_move(core, name);
     const struct gs_home_question question = {.asker = core->origins.self->origin,
                                               .since_ms = gathering->command->progress.write.since_ms,
@@ -345,7 +324,7 @@ static int ask(const struct gathering *gathering, const struct home *home, struc
     int error = 0;
     for (uint32_t i = 0; i < gs_relay_peer_count(core) && error == 0; i++) {
         struct gs_peer_state *peer = gs_relay_peer_at(core, i);
-        if (peer == holder || (all && gs_forms_may_send(core, &peer->key, borrows ? GS_FORM_RELAYS : GS_FORM_HOMES))) {
+        if (peer == holder || all) {
             struct gs_buffer message = {0};
             gs_message_write_home(&question, &message);
             error = gs_relay_ask(core, peer, GS_LANE_FRESH, &message, update); /* must not overtake a transfer */

@@ -98,7 +98,6 @@ struct gs_home_need {
     uint32_t last_write; /* the index of the command's last write that needs this home */
     uint64_t asked;      /* encodes the home record's version when the home was requested, or 0 if it was not */
     gs_origin asked_of;
-    gs_origin old_holder; /* the last origin asked whose version cannot record a loan (loans.h), or zero */
 };
 
 /* A deleted aggregate whose home is this region. */
@@ -137,9 +136,9 @@ int gs_home_next_step(const struct gs_core *core, const struct gs_home_type *hom
 /* Stores in `ret_regions` the names of up to `max` regions for which the type's switch to homes is waiting, and returns
  * their number. The names are valid until the trust file changes. */
 uint32_t gs_homes_missing(const struct gs_core *core, struct gs_slice type, uint32_t max, const char **ret_regions);
-/* If `at_home` is true, checks that the type's schema may set "writes":"home". Returns 0, GS_EINVAL if the type's name
- * is too long, or GS_EOLDREGION if a region's version does not support homes. An error sets `problem`. */
-int gs_homes_admit(const struct gs_core *core, struct gs_slice type, bool at_home, struct gs_problem *problem);
+/* If `at_home` is true, checks that the type's schema may set "writes":"home". Returns 0, or GS_EINVAL with a
+ * `problem` if the type's name is too long. */
+int gs_homes_admit(struct gs_slice type, bool at_home, struct gs_problem *problem);
 /* True if the writes of some type need homes. If a switch to homes has stopped a type's writes, sets `*ret_awaited` to
  * a region for which it is waiting, as gs_homes_missing does. */
 bool gs_homes_are_needed(const struct gs_core *core, const char **ret_awaited);
@@ -202,8 +201,6 @@ bool gs_homes_may_wait(const struct gs_core *core, const struct gs_command *comm
 /* Describes an unreachable home for an error response: returns the region of `holder` and the time of the last contact
  * with it. */
 struct gs_home_shown gs_home_show_unreachable(const struct gs_core *core, const struct gs_origin_state *holder);
-/* True if this node can request a home from `holder` now. */
-bool gs_home_is_reachable(const struct gs_core *core, const struct gs_origin_state *holder);
 /* True if the region that holds a home has been silent for GS_HOME_DOWN_MS, so that waiting for it is pointless. */
 bool gs_home_is_down(const struct gs_core *core, const struct gs_origin_state *holder);
 

@@ -43,8 +43,6 @@ void gs_loans_note_result(struct gs_core *core, const struct gs_write *write, in
 /* transfer.c writes their events. These functions return the same as gs_home_give. */
 /* Transfers a home from this node to `to`, as a loan. */
 int gs_home_lend(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to);
-/* Records that a home which this node holds was borrowed from `lender`, if the request could not say so. */
-int gs_home_owe(struct gs_core *core, struct gs_slice type, struct gs_slice id, const char *lender);
 /* Ends the loan of a home that this node holds, and transfers the home to the lender if possible. */
 int gs_home_return(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* Like gs_home_adopt, but also ends the home's loan, if any. Writes up to two events. */

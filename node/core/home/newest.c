@@ -6,7 +6,6 @@
 #include "node/core/home/home.h"
 #include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
-#include "node/core/peers/forms.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
@@ -119,8 +118,7 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
             core->mono_ms + (command->wait_ms > GS_HOME_WAIT_MS ? command->wait_ms : GS_HOME_WAIT_MS);
     }
     struct gs_peer_state *peer = home != NULL ? gs_relay_peer(core, &home->key) : NULL;
-    bool able =
-        peer != NULL && gs_registry_is_present(core, home) && gs_forms_may_send(core, &home->key, GS_FORM_HOMES);
+    bool able = peer != NULL && gs_registry_is_present(core, home);
     if (able && !gs_origin_equal(&home->origin, &newest->asked)) {
         newest->asked = home->origin;
         newest->since_mono_ms = newest->ask_mono_ms = core->mono_ms;

@@ -83,15 +83,13 @@ int gs_home_adopt(struct gs_core *core, struct gs_slice type, struct gs_slice id
     return write_ops(core, type, id, "gs.home.moved", &op, 1);
 }
 
-/* Without `to`, the home stays here. */
 static int write_loan(struct gs_core *core, struct gs_slice type, struct gs_slice id, const char *lender,
                       const gs_origin *to) {
     struct gs_buffer name = {0};
     gs_write_str(&name, lender, strlen(lender));
     const struct gs_op ops[] = {{.kind = GS_OP_SET, .path = end_loan.path, .value = {name.bytes, name.length}},
-                                to != NULL ? make_transfer(to) : (struct gs_op){0}};
-    const int error =
-        name.failed != 0 ? GS_ENOMEM : write_ops(core, type, id, "gs.home.moved", ops, to != NULL ? 2 : 1);
+                                make_transfer(to)};
+    const int error = name.failed != 0 ? GS_ENOMEM : write_ops(core, type, id, "gs.home.moved", ops, 2);
     gs_buffer_close(&name);
     return error;
 }
@@ -103,10 +101,6 @@ int gs_home_lend(struct gs_core *core, struct gs_slice type, struct gs_slice id,
     const bool is_drained = gs_home_recorded_holder(core, type, id, &holder) == 0 && holder != NULL &&
                             gs_drain_of_region(core, holder->region) != NULL;
     return write_loan(core, type, id, is_drained ? holder->region : core->origins.self->region, to);
-}
-
-int gs_home_owe(struct gs_core *core, struct gs_slice type, struct gs_slice id, const char *lender) {
-    return write_loan(core, type, id, lender, NULL);
 }
 
 int gs_home_keep(struct gs_core *core, struct gs_slice type, struct gs_slice id) {

@@ -4,7 +4,7 @@
  * [origin, first seq, count, …]. Its following events stand for those events, in that order. A copy of a copy names the
  * first original.
  *
- * From GS_FORM_KEPT_IDS on, that event also sets /keepsIds, and two kinds of *marker* can take the place of an event
+ * Since release 0.7, that event also sets /keepsIds, and two kinds of *marker* can take the place of an event
  * that is not merged. The first lost write of the run that begins with the copy N sets /lostN to its offset in the run.
  * The first write that another region repeats sets /needs to the applied events, in the format of /merges. */
 #ifndef GS_NODE_CORE_ORIGINS_MERGED_H

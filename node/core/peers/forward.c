@@ -1,7 +1,6 @@
 #include "node/core/peers/forward.h"
 
 #include "node/core/exchange/update.h"
-#include "node/core/peers/forms.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
 
@@ -35,8 +34,7 @@ static int spread(struct gs_core *core, const struct gs_packet *packet, struct g
     int error = relays > 0 && gs_detector_hears(core, receiver) ? send_to(receiver, packet, update) : 0;
     for (uint32_t i = 0; error == 0 && left > 0 && i < core->peers.count; i++) {
         const struct gs_peer_state *link = &core->peers.list[(first + i) % core->peers.count];
-        if (link != receiver && gs_detector_hears(core, link) && gs_packet_position(packet, &link->key) < 0 &&
-            gs_forms_may_send(core, &link->key, GS_FORM_RELAYS)) {
+        if (link != receiver && gs_detector_hears(core, link) && gs_packet_position(packet, &link->key) < 0) {
             error = send_to(link, packet, update);
             left--;
         }

@@ -66,7 +66,7 @@ static bool has_anybody_declared(const struct gs_core *core) {
 }
 
 static bool may_declare(const struct gs_core *core) {
-    return gs_writer_may(core, GS_WRITER_MEMBERS);
+    return core->config.version != NULL && gs_writer_may(core, GS_WRITER_MEMBERS);
 }
 
 uint64_t gs_keepers_deadline(const struct gs_core *core) {

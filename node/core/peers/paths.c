@@ -20,7 +20,7 @@ enum {
 };
 
 static bool is_enabled(const struct gs_core *core) {
-    return core->members->count > 1 && core->config.reads >= GS_FORM_RELAYS;
+    return core->members->count > 1;
 }
 
 /* NULL for a key that is no longer a member, and when out of memory. */
@@ -178,7 +178,7 @@ static int maintain(struct gs_core *core, const struct gs_member_entry *entry, u
     contact->seek_mono_ms = core->mono_ms;
     const uint32_t sends = update->send_count;
     struct gs_packet seek = {.purpose = GS_PACKET_SEEK, .echo = contact->theirs};
-    error = gs_forms_may_send(core, &entry->key, GS_FORM_RELAYS) ? gs_contact_post(core, contact, &seek, update) : 0;
+    error = gs_contact_post(core, contact, &seek, update);
     if (is_first && update->send_count > sends && entry->life == GS_PEER_ALIVE) {
         contact->search_end_mono_ms = core->mono_ms + SEARCH_MS + detour_ms;
     }

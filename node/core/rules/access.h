@@ -54,8 +54,6 @@ void gs_access_default_to_public(struct gs_access *access);
 
 /* True if the `ops` of a write rule include this name. */
 bool gs_access_has_op(struct gs_slice ops, const char *name);
-/* True if a rule lets some players use this kind of operation. */
-bool gs_access_lists_op(const struct gs_access *access, enum gs_op_kind kind);
 /* True if a segment of the path is "{me}", the placeholder for the player's id. */
 bool gs_access_path_has_me(const struct gs_path *path);
 /* True if fields of this type have members, as sets and leaderboards do, so that a rule's path can end in "{me}" to

@@ -276,11 +276,3 @@ bool gs_access_path_has_me(const struct gs_path *path) {
 bool gs_access_type_has_members(int type) {
     return gs_type_has(type, GS_TRAIT_MEMBER_RULE);
 }
-
-bool gs_access_lists_op(const struct gs_access *access, enum gs_op_kind kind) {
-    bool found = false;
-    for (uint32_t i = 0; i < access->write_count && !found; i++) {
-        found = gs_access_has_op(access->writes[i].ops, gs_op_name((int)kind));
-    }
-    return found;
-}

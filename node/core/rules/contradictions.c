@@ -6,7 +6,6 @@
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
 #include "node/core/log/group.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
 #include "node/core/rules/renames.h"
@@ -74,12 +73,7 @@ static int admit(struct gs_core *core, struct gs_command *command, bool has_aggr
     command->result.contradictions.version = current != NULL ? current->version : 0;
     int error = gs_rules_read(command->request.contradictions.document, arena, rules, problem);
     error = error != 0 ? error : gs_volatile_admit(core, type, rules->volatile_ttl_ms, problem);
-    const char *old = error == 0 ? gs_forms_who_is_too_old(core, rules->feature_level) : NULL;
-    if (old != NULL) {
-        error = gs_problem_set(problem, GS_EOLDREGION, rules->feature_member,
-                               "%s runs a version that cannot read this schema, and would enforce none of it", old);
-    }
-    error = error != 0 ? error : gs_homes_admit(core, type, rules->at_home, problem);
+    error = error != 0 ? error : gs_homes_admit(type, rules->at_home, problem);
     error = error != 0 || rules->check.length == 0 ? error : gs_check_try(core, rules->check, problem);
     error = error != 0 ? error
                        : gs_renames_admit(core, type, has_aggregates, command->request.contradictions.restored_links,

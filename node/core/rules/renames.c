@@ -1,7 +1,6 @@
 #include "node/core/rules/renames.h"
 
 #include "node/base/items.h"
-#include "node/core/peers/forms.h"
 #include "node/core/rules/rules.h"
 #include "node/core/waits/waits.h"
 
@@ -12,16 +11,9 @@ static const struct gs_schema *current_schema(const struct gs_core *core, struct
     return rules != NULL ? &rules->schema : NULL;
 }
 
-static int require_form(const struct gs_core *core, const char *what, struct gs_problem *problem) {
-    const char *region = gs_forms_who_is_too_old(core, GS_FORM_RENAMES);
-    return region == NULL
-               ? 0
-               : gs_problem_set(problem, GS_EOLDREGION, "/fields", "%s runs a version that %s", region, what);
-}
-
-/* A rule below the new name of a field needs a map there, and regions that apply the rule to the stored name. */
-static int admit_nested_rule(const struct gs_core *core, const struct gs_schema *schema,
-                             const struct gs_schema_field *field, struct gs_problem *problem) {
+/* A rule below the new name of a field needs a map there. */
+static int admit_nested_rule(const struct gs_schema *schema, const struct gs_schema_field *field,
+                             struct gs_problem *problem) {
     if (field->path.depth == 1 || gs_slice_compare(field->declared, field->path.names[0]) == 0) {
         return 0;
     }
@@ -32,7 +24,7 @@ static int admit_nested_rule(const struct gs_core *core, const struct gs_schema 
                               (int)field->declared.length, (const char *)field->declared.bytes,
                               gs_type_name((int)parent->type));
     }
-    return require_form(core, "recognizes the fields of a renamed map only under the map's original name", problem);
+    return 0;
 }
 
 /* True if the proposal renames a field that is stored under an even older name. */
@@ -67,25 +59,10 @@ int gs_renames_admit(const struct gs_core *core, struct gs_slice type, bool has_
     int error = may_have_values || continues_rename(current, proposed) ? gs_schema_links(current, arena, &links) : 0;
     error = error == 0 && restored.length > 0 ? add_links(restored, arena, &links) : error;
     error = error == 0 && links.length > 0 ? gs_schema_inherit(proposed, links, arena) : error;
-    if (error == 0 && proposed->inherits_names) {
-        error = require_form(core, "does not track earlier renames: set \"was\" to the field's original name", problem);
-    }
     for (uint32_t i = 0; i < proposed->count && error == 0; i++) {
-        error = admit_nested_rule(core, proposed, &proposed->fields[i], problem);
+        error = admit_nested_rule(proposed, &proposed->fields[i], problem);
     }
     return error;
-}
-
-/* True if the proposal gives another name to a field that the aggregate does not store under the oldest one. */
-static bool is_stored_under_new_name(const struct gs_schema *current, const struct gs_schema *proposed,
-                                     const struct gs_aggregate *aggregate) {
-    bool found = false;
-    for (uint32_t i = 0; i < proposed->rename_count && !found; i++) {
-        const struct gs_rename *rename = &proposed->renames[i];
-        struct gs_slice place = gs_rename_resolve(rename, aggregate, rename->stored);
-        found = gs_slice_compare(place, rename->stored) != 0 && gs_schema_rename(current, place) == NULL;
-    }
-    return found;
 }
 
 int gs_renames_check(const struct gs_core *core, struct gs_slice type, const struct gs_schema *proposed,
@@ -102,7 +79,5 @@ int gs_renames_check(const struct gs_core *core, struct gs_slice type, const str
                               (int)(id.length < ID_SHOWN_MAX ? id.length : ID_SHOWN_MAX), (const char *)id.bytes,
                               cause.detail);
     }
-    return is_stored_under_new_name(current, proposed, aggregate)
-               ? require_form(core, "would hide the values that aggregates already hold under the new name", problem)
-               : 0;
+    return 0;
 }

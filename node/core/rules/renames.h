@@ -3,8 +3,7 @@
  * Beside the schema document, the aggregate gs.schema/TYPE has the map "names". It maps each name of a renamed field to
  * the name under which the field is stored (gs_schema_links). A new schema inherits this map, so it reaches the same
  * data after a second rename, or if it omits `was` (the field's previous name). The map merges by name, so the winner
- * among concurrent schemas inherits it too. Regions without GS_FORM_RENAMES ignore the map; a schema that depends on it
- * is rejected while there is such a region.
+ * among concurrent schemas inherits it too.
  *
  * All pointers are borrowed. Functions return 0, GS_ENOMEM, or a rejection that `problem` describes. */
 #ifndef GS_NODE_CORE_RULES_RENAMES_H
@@ -15,15 +14,13 @@
 struct gs_core;
 
 /* Copies the field renames of the type's current schema into `proposed`, unless this is the only region, the type has
- * no aggregates, and `proposed` renames no field again. Returns GS_EOLDREGION if a region with an older release would
- * resolve the field names differently, and GS_EINVAL for a rule below a renamed field that is not a map. Otherwise
- * returns 0 or GS_ENOMEM. For a rollback, `restored` has the links that the schema once had, and is otherwise empty. */
+ * no aggregates, and `proposed` renames no field again. Returns GS_EINVAL for a rule below a renamed field that is not
+ * a map. For a rollback, `restored` has the links that the schema once had, and is otherwise empty. */
 int gs_renames_admit(const struct gs_core *core, struct gs_slice type, bool has_aggregates, struct gs_slice restored,
                      struct gs_schema *proposed, struct gs_arena *arena, struct gs_problem *problem);
 
 /* Checks the field renames of a proposed schema against one aggregate. Returns GS_ERENAME if the aggregate would lose a
- * value, and GS_EOLDREGION if it would only in a region with an older release. Pass a NULL `aggregate` to check on
- * behalf of all aggregates that could not be scanned in time. */
+ * value. Pass a NULL `aggregate` to check on behalf of all aggregates that could not be scanned in time. */
 int gs_renames_check(const struct gs_core *core, struct gs_slice type, const struct gs_schema *proposed,
                      struct gs_slice id, const struct gs_aggregate *aggregate, struct gs_problem *problem);
 

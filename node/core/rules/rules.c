@@ -3,7 +3,6 @@
 #include "gossip/volatile_message.h"
 #include "node/base/local_memory.h"
 #include "node/core/index/indexes.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
 #include "node/core/rules/private.h"
@@ -163,17 +162,6 @@ static int check_volatile(const struct gs_rules *rules, struct gs_problem *probl
                           rules->counts_gains ? "cannot use maxGain" : "cannot compensate violations");
 }
 
-static void require_level(struct gs_rules *rules, uint32_t level, const char *member) {
-    if (level > rules->feature_level) {
-        rules->feature_level = level;
-        rules->feature_member = member;
-    }
-}
-
-static bool limits_sizes(const struct gs_schema_field *field) {
-    return field->max_bytes > 0 || (field->max_length > 0 && field->type != GS_TYPE_REGISTER);
-}
-
 int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_rules *ret_rules,
                   struct gs_problem *problem) {
     struct gs_rules rules = {0};
@@ -187,23 +175,18 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
             error = read_lifetime(value, &rules.volatile_ttl_ms, problem);
         } else if (gs_slice_is(name, "expiry")) {
             error = read_expiry(value, &rules, problem);
-            require_level(&rules, GS_FORM_ANNOUNCEMENTS, "/expiry");
         } else if (gs_slice_is(name, "writes")) {
             error = read_writes(value, &rules, problem);
         } else if (gs_slice_is(name, "homeFollows")) {
             error = read_home_follows(value, &rules, problem);
-            require_level(&rules, GS_FORM_RELAYS, "/homeFollows");
         } else if (gs_slice_is(name, "check")) {
             error = read_check(value, &rules, problem);
         } else if (gs_slice_is(name, "onRemoteBreach")) {
             error = read_violation_policy(value, &rules, problem);
         } else if (gs_slice_is(name, "personal")) {
             error = read_personal(value, &rules, problem);
-            require_level(&rules, GS_FORM_PERSONAL, "/personal");
         } else if (gs_slice_is(name, "access")) {
             error = gs_access_parse(value, &rules.schema, arena, &rules.access, problem);
-            require_level(&rules, gs_access_lists_op(&rules.access, GS_OP_UPDATE) ? GS_FORM_ENTRIES : GS_FORM_ACCESS,
-                          "/access");
         } else if (gs_slice_is(name, "public")) {
             error = read_public(value, &rules, problem);
         } else if (!gs_slice_is(name, "fields") && !gs_slice_is(name, "closed") && !gs_schema_adds(name)) {
@@ -212,15 +195,6 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
     }
     for (uint32_t i = 0; i < rules.schema.count; i++) {
         rules.counts_gains = rules.counts_gains || rules.schema.fields[i].gain_seconds > 0;
-        require_level(&rules, gs_type_feature_level((int)rules.schema.fields[i].type), "/fields");
-        require_level(&rules, rules.schema.fields[i].first_wins_ties ? GS_FORM_LADDERS : GS_FORM_BASE, "/fields");
-        require_level(&rules, rules.schema.fields[i].has_integer_keys ? GS_FORM_MAP_KEYS : GS_FORM_BASE, "/fields");
-        require_level(&rules, limits_sizes(&rules.schema.fields[i]) ? GS_FORM_SIZES : GS_FORM_BASE, "/fields");
-    }
-    require_level(&rules, rules.access.has_max_bytes ? GS_FORM_PLAYER_IDS : GS_FORM_BASE, "/access/maxBytes");
-    for (uint32_t i = 0; i < rules.access.write_count; i++) {
-        const bool has_me = gs_access_path_has_me(&rules.access.writes[i].path);
-        require_level(&rules, has_me ? GS_FORM_PLAYER_IDS : GS_FORM_BASE, "/access");
     }
     if (rules.public_s > 0) {
         gs_access_default_to_public(&rules.access);

@@ -39,13 +39,11 @@ struct gs_rules {
     bool home_follows_player; /* only the requests of an aggregate's player move its home (node/core/home/loans.h) */
     /* the values in the type's events are stored so that an erasure can remove them (write/personal.h) */
     bool personal;
-    bool confirms_expiry;    /* gs.expired names the deletion, and no write reuses an id before it (state/expiry.h) */
-    uint32_t public_s;       /* reads need no token, and may be cached for this many seconds; 0: not public */
-    struct gs_access access; /* what players may do */
-    uint32_t feature_level;  /* the feature level that a region needs to read the schema (enum gs_form) */
-    const char *feature_member; /* the JSON Pointer of the schema's part that needs `feature_level`; static, or NULL */
-    struct gs_slice check;      /* the text of a function in Lua, or empty */
-    struct gs_script *script;   /* the compiled `check`, once the rules are in force (checks.h) */
+    bool confirms_expiry;     /* gs.expired names the deletion, and no write reuses an id before it (state/expiry.h) */
+    uint32_t public_s;        /* reads need no token, and may be cached for this many seconds; 0: not public */
+    struct gs_access access;  /* what players may do */
+    struct gs_slice check;    /* the text of a function in Lua, or empty */
+    struct gs_script *script; /* the compiled `check`, once the rules are in force (checks.h) */
 };
 
 /* Parses the body of `PUT /schema/{type}`: the field rules (gs_schema_read), and the settings of the whole type, such

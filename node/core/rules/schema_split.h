@@ -1,8 +1,7 @@
 /* Converts between a schema document and its representation in the log.
  *
- * Version 0.2 ignores a whole schema if it has an unknown member, so `index` is stored separately. The register
- * "schema" has the document without it, and the register "index" lists the indexed fields. Older regions thus still
- * enforce the rules, and remove the flags only with the whole schema. */
+ * The register "schema" has the document without its `index` flags, and the register "index" lists the indexed fields.
+ * Stored schemas have this layout since release 0.3. */
 #ifndef GS_NODE_CORE_RULES_SCHEMA_SPLIT_H
 #define GS_NODE_CORE_RULES_SCHEMA_SPLIT_H
 

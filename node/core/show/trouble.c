@@ -20,6 +20,7 @@
 #include "node/core/peers/joining.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
+#include "node/core/peers/relay.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/receive/held.h"
 #include "node/core/receive/untrusted.h"
@@ -197,7 +198,7 @@ static void add_unused_period(struct list *list) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         if (gs_stable_counts(core, trusted)) {
             others++;
-            awaited = gs_forms_may_send(core, &trusted->key, GS_FORM_SUSPENSIONS) ? awaited : trusted->region;
+            awaited = gs_joining_has_written(core, &trusted->key) ? awaited : trusted->region;
         }
     }
     const char *region = others < 2 ? core->origins.self->region : awaited;
@@ -212,8 +213,8 @@ static void add_unused_period(struct list *list) {
         REMEDY(trouble, "add a region, or remove the setting");
     } else {
         trouble->patience_ms = VERSIONS_MS;
-        DETAIL(trouble, "GS_SUSPEND_AFTER suspends no region, because %s has not declared support for it", region);
-        REMEDY(trouble, "upgrade or start %s; revoke its key if it has never run", region);
+        DETAIL(trouble, "GS_SUSPEND_AFTER suspends no region, because %s has not joined the cluster", region);
+        REMEDY(trouble, "start %s, or revoke its key", region);
     }
 }
 
@@ -488,7 +489,7 @@ static bool add_holder(struct list *list, const struct gs_origin_state *origin) 
     const struct gs_core *core = list->core;
     const struct gs_origin_state *holder = gs_drain_actor(core, origin);
     if (origin->closed != 0 || gs_vector_seq(&core->origins.applied, &origin->origin) == 0 ||
-        holder == core->origins.self || (!has_ended(core, holder) && gs_home_is_reachable(core, holder))) {
+        holder == core->origins.self || (!has_ended(core, holder) && gs_relay_reaches(core, &holder->key))) {
         return false;
     }
     struct gs_trouble *trouble = add(list, "home_unreachable", holder->region);

@@ -7,7 +7,6 @@
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/private.h"
 #include "node/core/snapshot/ranges.h"
@@ -77,8 +76,6 @@ int gs_giving_ask(struct gs_core *core, struct gs_peer_state *peer, const struct
     if (c->giving == NULL) {
         return GS_ENOMEM;
     }
-    /* A second region has to make the same root. */
-    c->fingerprints = ask->session >> 32 == GS_SNAPSHOT_KNOWS_FINGERPRINTS && !gs_whole_is_common(core);
     return gs_compares_tick(core, update);
 }
 
@@ -86,9 +83,8 @@ int gs_givings_sealed(struct gs_core *core, const struct gs_digest_trees *trees)
     int error = 0;
     for (int i = 0; error == 0 && i < GS_COMPARES_MAX; i++) {
         struct gs_comparison *c = gs_compares_at(core, i);
-        const struct gs_digest_tree *tree = c != NULL && c->giving != NULL ? gs_comparison_choose(c, trees) : NULL;
-        if (tree != NULL && c->stage == GS_COMPARING_TREE && !c->giving->written) {
-            error = gs_giving_write(core, tree, &c->giving->besides);
+        if (c != NULL && c->giving != NULL && c->stage == GS_COMPARING_TREE && !c->giving->written) {
+            error = gs_giving_write(core, &trees->own, &c->giving->besides);
             c->giving->written = true;
             c->giving->lacks_keys = error == GS_EIO;
             error = error == GS_EIO ? 0 : error;
@@ -109,7 +105,7 @@ static struct gs_slice part_of(const struct gs_buffer *whole, uint32_t number) {
 
 int gs_giving_root(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
     struct gs_giving *giving = c->giving;
-    struct gs_snapshot root = {.op = GS_SNAPSHOT_ROOT, .session = c->session, .fingerprints = c->fingerprints};
+    struct gs_snapshot root = {.op = GS_SNAPSHOT_ROOT, .session = c->session, .fingerprints = true};
     if (giving->besides.length > GS_GIVING_BESIDES_MAX) {
         return end_giving(core, c, GS_SNAPSHOT_LARGE, update);
     }
@@ -252,8 +248,7 @@ static int fill(struct gs_core *core, struct gs_comparison *c, uint32_t item, st
     if (cell == NULL) {
         return gs_compares_rebuild(core, c, GS_REBUILD_GIVE, item, leaf->name, update);
     }
-    int error = c->fingerprints ? gs_aggregate_encode_parts(memory, &leaf->state)
-                                : gs_aggregate_encode(memory, GS_ENCODE_FULL, &leaf->state);
+    int error = gs_aggregate_encode_parts(memory, &leaf->state);
     leaf->version = cell->version;
     leaf->updated = cell->updated;
     c->giving->bytes += leaf->state.length;
@@ -398,7 +393,7 @@ int gs_giving_write(struct gs_core *core, const struct gs_digest_tree *tree, str
     int error = gs_checkpoint_write_snapshot(core, tree, GS_GIVING_KEYS_MAX, &keep);
     struct gs_buffer remains = {0};
     gs_expiry_list_write(core, true, &remains);
-    const bool has_remains = remains.length > 0 && gs_forms_may_write(core, GS_FORM_REVISIONS);
+    const bool has_remains = remains.length > 0;
     gs_write_array(out, 1 + 3 * GS_KEEP_JOURNALS + has_remains);
     gs_write_bin(out, keep.core.bytes, keep.core.length);
     for (int i = 0; i < GS_KEEP_JOURNALS; i++) {

@@ -56,7 +56,7 @@ int gs_giving_rebuilt(struct gs_core *core, struct gs_comparison *c, const struc
 void gs_giving_free(struct gs_giving *giving);
 
 /* What a start needs besides the states, as one canonical array: [checkpoint, (first, last, entries) of each journal].
- * From GS_FORM_REVISIONS on, the bytes of GS_NOTE_REMAINS are a further member, unless they are empty. */
+ * The bytes of GS_NOTE_REMAINS are a further member, unless they are empty. */
 int gs_giving_write(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_buffer *out);
 
 /* The same read back; borrowed from the bytes. GS_EFORMAT. */

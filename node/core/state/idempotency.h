@@ -71,8 +71,7 @@ struct gs_idempotency_entry {
  * write's operations; otherwise it is UINT32_MAX. */
 bool gs_idempotency_is_answer(const struct gs_idempotency_entry *entry, int *ret_error, uint32_t *ret_guard);
 /* Builds, in `ret_name`, the id of the gs.request aggregate that records the outcome of a request that changed nothing.
- * `guard` is the index of a failed `require` operation, or UINT32_MAX. An index needs the feature level
- * GS_FORM_NAMES. */
+ * `guard` is the index of a failed `require` operation, or UINT32_MAX. */
 struct gs_slice gs_idempotency_name_answer(int error, uint32_t guard, char ret_name[GS_ID_BYTES_MAX]);
 
 struct gs_idempotency_entry *gs_idempotency_find(const struct gs_core *core, const struct gs_idempotency *key);

@@ -51,7 +51,7 @@ static bool log_confirms(const struct gs_core *core, const gs_public_key *key, c
 }
 
 /* True if the peer's version vector has the claim, and the peer's own events in that vector are applied here. This is
- * the confirmation of a peer that writes no batch for it: it runs version 0.2, or may not write at the moment. Origins
+ * the confirmation of a peer that writes no batch for it: it may not write at the moment. Origins
  * that one side does not accept from the other are left out. */
 static bool vector_confirms(const struct gs_core *core, const struct gs_peer_state *peer, const struct gs_turn *turn) {
     bool confirms = gs_vector_seq(&peer->told, &turn->origin) >= turn->seq;

@@ -28,11 +28,7 @@
  * Liveness. A region does not claim while it sees the claim of a linked region, for up to GS_TURN_PATIENCE_MS on its
  * own monotonic clock. Then it claims regardless, so a region that has restarted or lost its disk blocks nobody. No
  * client holds a turn: the core releases it when no command needs it. After a version conflict the turn is retained for
- * GS_TURN_LINGER_MS, so that a new plan for a busy aggregate does not become outdated during another round trip.
- *
- * Version 0.2 writes the same records and also gives precedence to the lesser name. It ignores a claim whose value is
- * more than 5 seconds behind its wall clock, which is the only reason why that value is a time. It proceeds after
- * timeouts and does not notice that its claim is void, so the guarantee covers such a region only within its limits. */
+ * GS_TURN_LINGER_MS, so that a new plan for a busy aggregate does not become outdated during another round trip. */
 #ifndef GS_NODE_CORE_TURNS_H
 #define GS_NODE_CORE_TURNS_H
 

@@ -1,7 +1,5 @@
 #include "node/core/volatile/precedence.h"
 
-#include "node/core/origins/stable.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/access.h"
 #include "node/core/rules/rules.h"
@@ -14,17 +12,6 @@ static bool has_pointer_rule(const struct gs_access *access) {
     bool found = access->read.field_count > 0;
     for (uint32_t i = 0; i < access->write_count && !found; i++) {
         found = access->writes[i].who.field_count > 0;
-    }
-    return found;
-}
-
-/* A member that has not declared its feature level yet receives no volatile states, so it does not count. */
-static bool has_older_member(const struct gs_core *core) {
-    bool found = false;
-    for (uint32_t i = 0; i < core->config.trust->count && !found; i++) {
-        const struct gs_trust_entry *member = &core->config.trust->entries[i];
-        found = !gs_forms_may_send(core, &member->key, GS_FORM_ACCESS_CLOCKS) &&
-                gs_forms_may_send(core, &member->key, GS_FORM_VOLATILE) && gs_stable_counts(core, member);
     }
     return found;
 }
@@ -52,7 +39,7 @@ static struct gs_buffer list_players(const struct gs_rules *rules, const struct 
 int gs_volatile_set_access_clock(const struct gs_core *core, bool by_player, struct gs_volatile_state *state) {
     const struct gs_rules *rules = gs_rules_find(core, state->type);
     state->access_clock = 0;
-    if (rules == NULL || !has_pointer_rule(&rules->access) || has_older_member(core)) {
+    if (rules == NULL || !has_pointer_rule(&rules->access)) {
         return 0;
     }
     const struct gs_volatile_cell *cell = gs_volatile_find(core, state->type, state->id);

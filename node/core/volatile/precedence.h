@@ -7,7 +7,7 @@
  * schema, so regions converge.
  *
  * An access clock of 0 stands for the state's own clock. Every write has 0, so that the latest write wins, if no access
- * rule of the type takes its players from a field, or if a member lacks the feature level GS_FORM_ACCESS_CLOCKS. */
+ * rule of the type takes its players from a field. */
 #ifndef GS_NODE_CORE_VOLATILE_PRECEDENCE_H
 #define GS_NODE_CORE_VOLATILE_PRECEDENCE_H
 

@@ -3,7 +3,6 @@
  * needs no queue. */
 #include "node/core/exchange/update.h"
 #include "node/core/peers/clocks.h"
-#include "node/core/peers/forms.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 #include "node/core/state/erasure.h"
@@ -42,8 +41,7 @@ static bool is_for(const struct gs_volatile_cell *cell, const struct gs_peer_sta
     return cell->from == 0 || (cell->from != peer->id && (link->relays || cell->change <= link->all));
 }
 
-static int write_item(const struct gs_core *core, struct gs_volatile_cell *cell, bool with_access_clock,
-                      struct gs_buffer *out) {
+static int write_item(const struct gs_core *core, struct gs_volatile_cell *cell, struct gs_buffer *out) {
     if (cell->aggregate != NULL && cell->sent.length == 0 &&
         gs_aggregate_encode(cell->aggregate, GS_ENCODE_FULL, &cell->sent) != 0) {
         gs_buffer_close(&cell->sent);
@@ -54,7 +52,7 @@ static int write_item(const struct gs_core *core, struct gs_volatile_cell *cell,
         .id = cell->id,
         .clock = cell->clock,
         .origin = cell->origin,
-        .access_clock = with_access_clock ? cell->access_clock : 0,
+        .access_clock = cell->access_clock,
         .version = cell->version,
         .left_ms = (uint32_t)(cell->until_mono_ms - core->mono_ms),
         .state = gs_slice_make(cell->sent.bytes, cell->sent.length),
@@ -69,7 +67,6 @@ static int send_one(struct gs_core *core, struct gs_peer_state *peer, struct gs_
     struct gs_volatile_link *link = &peer->volatiles;
     struct gs_volatile_message message = {
         .seen = link->seen, .missed = link->lacking, .relay = core->volatiles->lacks_link};
-    const bool with_access_clocks = *next != NULL && gs_forms_may_send(core, &peer->key, GS_FORM_ACCESS_CLOCKS);
     uint64_t before = link->told;
     struct gs_buffer items = {0};
     struct gs_buffer out = {0};
@@ -77,7 +74,7 @@ static int send_one(struct gs_core *core, struct gs_peer_state *peer, struct gs_
     while (*next != NULL && error == 0 && items.length < MESSAGE_BYTES && message.count < GS_VOLATILE_ITEMS_MAX) {
         if (is_for(*next, peer)) {
             message.count++;
-            error = write_item(core, *next, with_access_clocks, &items);
+            error = write_item(core, *next, &items);
         }
         link->told = (*next)->change;
         *next = (*next)->newer;
@@ -106,9 +103,6 @@ static bool may_send(const struct gs_volatile_link *link) {
 
 static int send_to(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_volatile_link *link = &peer->volatiles;
-    if (!gs_forms_may_send(core, &peer->key, GS_FORM_VOLATILE)) {
-        return 0;
-    }
     if (!link->begun) {
         link->begun = true;
         link->all = core->volatiles->changes;
@@ -153,7 +147,7 @@ static bool lacks_link(const struct gs_core *core) {
     return false;
 }
 
-/* Periodically checks for lost messages, and for links that are new, upgraded or missing. */
+/* Periodically checks for lost messages, and for links that are new or missing. */
 static void check_links(struct gs_core *core) {
     struct gs_volatile *all = core->volatiles;
     bool lacks = core->peers.count > 0 && lacks_link(core);

@@ -93,9 +93,8 @@ extern const gs_origin gs_volatile_writer;
 /* Returns the time to live of a volatile type's aggregates, or 0 if the type is durable. */
 uint32_t gs_volatile_ttl_ms(const struct gs_core *core, struct gs_slice type);
 
-/* Checks whether a schema may give the type this time to live (0: durable). Returns 0, GS_ENOMEM, GS_EVOLATILE if the
- * type would switch between durable and volatile while it has aggregates, or GS_EOLDREGION if a region does not support
- * volatile types. */
+/* Checks whether a schema may give the type this time to live (0: durable). Returns 0, GS_ENOMEM, or GS_EVOLATILE if
+ * the type would switch between durable and volatile while it has aggregates. */
 int gs_volatile_admit(const struct gs_core *core, struct gs_slice type, uint32_t ttl_ms, struct gs_problem *problem);
 
 /* Returns the table entry of a volatile aggregate, or NULL if there is none. A deleted aggregate keeps its entry until

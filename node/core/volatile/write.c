@@ -3,7 +3,6 @@
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/peers/clocks.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/access.h"
 #include "node/core/rules/rules.h"
@@ -433,17 +432,12 @@ int gs_volatile_admit(const struct gs_core *core, struct gs_slice type, uint32_t
     bool was = gs_volatile_ttl_ms(core, type) > 0;
     bool has = false;
     int error = was != (ttl_ms > 0) ? has_any(was ? &core->volatiles->listed : &core->cells.listed, type, &has) : 0;
-    const char *region = ttl_ms > 0 ? gs_forms_who_is_too_old(core, GS_FORM_VOLATILE) : NULL;
     if (error != 0) {
         return gs_problem_set(problem, error, "", "out of memory");
     }
     if (has) {
         return gs_problem_set(problem, GS_EVOLATILE, "/lifetime/kind", "the type still has %s aggregates",
                               was ? "volatile" : "durable");
-    }
-    if (region != NULL) {
-        return gs_problem_set(problem, GS_EOLDREGION, "/lifetime/kind",
-                              "%s runs a version that does not support volatile types", region);
     }
     return 0;
 }

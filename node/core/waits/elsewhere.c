@@ -9,7 +9,6 @@
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
-#include "node/core/peers/forms.h"
 #include "node/core/peers/peer.h"
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
@@ -109,7 +108,7 @@ static int ask(struct gs_core *core, const struct gs_vector *needed, struct gs_u
     int error = 0;
     for (uint32_t i = 0; gs_vector_find(needed, self) != NULL && error == 0 && i < gs_relay_peer_count(core); i++) {
         struct gs_peer_state *peer = gs_relay_peer_at(core, i);
-        if (peer->asked_seq < word.seq && gs_forms_may_send(core, &peer->key, GS_FORM_ASKS)) {
+        if (peer->asked_seq < word.seq) {
             struct gs_buffer message = {0};
             gs_message_write_stored(&word, &message);
             peer->asked_seq = word.seq;

@@ -12,7 +12,6 @@
 #include "node/core/home/follow.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
-#include "node/core/peers/forms.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
@@ -202,7 +201,7 @@ static int find_sources(struct search *search, struct counter *counter) {
 /* The peer of a region that can be asked, or NULL. */
 static struct gs_peer_state *find_peer(const struct gs_core *core, const struct gs_origin_state *origin) {
     struct gs_peer_state *peer = origin->is_latest ? gs_relay_peer(core, &origin->key) : NULL;
-    return gs_detector_hears(core, peer) && gs_forms_may_send(core, &peer->key, GS_FORM_ASKS) ? peer : NULL;
+    return gs_detector_hears(core, peer) ? peer : NULL;
 }
 
 /* True also while a path to the region is being searched for. */

@@ -1,6 +1,5 @@
 /* Decides whether a named change (include/globalstate/once.h) is written, and which ops it may contain. */
 #include "node/core/home/home.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/write/prepare.h"
@@ -19,19 +18,9 @@ bool gs_write_finds_name(const struct gs_core *core, const struct gs_write *writ
     return cell != NULL && cell->aggregate != NULL && gs_write_is_applied(change, cell->aggregate);
 }
 
-int gs_write_admit_name(const struct gs_core *core, const struct gs_write_change *change, struct gs_stamp *stamp,
-                        struct gs_problem *problem) {
+void gs_write_stamp_name(const struct gs_core *core, const struct gs_write_change *change, struct gs_stamp *stamp) {
     stamp->once = change->once;
-    if (change->once.length == 0) {
-        return 0;
+    if (change->once.length > 0) {
+        stamp->is_sole_writer = gs_home_step_of(core, change->aggregate_type) == GS_HOME_OWNED;
     }
-    stamp->is_sole_writer = gs_home_step_of(core, change->aggregate_type) == GS_HOME_OWNED;
-    if (gs_forms_may_write(core, GS_FORM_NAMES)) {
-        return 0;
-    }
-    const char *region = gs_forms_who_lacks(core, GS_FORM_NAMES);
-    return gs_problem_set(problem, GS_EOLDREGION, "/once",
-                          "region %s has not yet declared support for \"once\" beside \"ops\": upgrade, start or "
-                          "retire that region",
-                          region != NULL ? region : "this");
 }

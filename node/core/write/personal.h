@@ -1,8 +1,5 @@
 /* Handles writes to types whose schema says "personal". Their events are *sealed*: the signed batch has only hashes of
- * the values, so that an erasure can remove the values (gossip/sealed.h).
- *
- * The feature level GS_FORM_PERSONAL is checked only when the schema is written. From then on every write is sealed,
- * even if a region with an older version joins. That region quarantines sealed batches until it is upgraded. */
+ * the values, so that an erasure can remove the values (gossip/sealed.h). */
 #ifndef GS_NODE_CORE_WRITE_PERSONAL_H
 #define GS_NODE_CORE_WRITE_PERSONAL_H
 

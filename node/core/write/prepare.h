@@ -52,10 +52,8 @@ int gs_write_keep_given(const struct gs_schema *schema, const struct gs_aggregat
  * `aggregate` stores them. The result borrows from the change and the schema. Returns 0 or GS_ENOMEM. */
 int gs_write_stored_ops(const struct gs_core *core, const struct gs_write_change *change,
                         const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops);
-/* Copies the change's `once` name, if any, to `stamp`, the metadata from which its delta is built. Returns 0, or
- * GS_EOLDREGION if there is a name and a member does not support named changes. */
-int gs_write_admit_name(const struct gs_core *core, const struct gs_write_change *change, struct gs_stamp *stamp,
-                        struct gs_problem *problem);
+/* Copies the change's `once` name, if any, to `stamp`, the metadata from which its delta is built. */
+void gs_write_stamp_name(const struct gs_core *core, const struct gs_write_change *change, struct gs_stamp *stamp);
 /* True if a change with the same `once` name was already applied to `aggregate`. The change is then neither validated
  * nor written. */
 bool gs_write_is_applied(const struct gs_write_change *change, const struct gs_aggregate *aggregate);

@@ -2,7 +2,6 @@
 
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 
@@ -17,7 +16,7 @@ static bool is_safe(const struct gs_core *core, const struct gs_aggregate *aggre
                            gs_vector_seq(&stable, &core->origins.self->origin) > 0 &&
                            gs_stable_includes(&stable, gs_aggregate_context(aggregate));
     gs_vector_close(&stable);
-    return is_stable && gs_forms_may_write(core, GS_FORM_RELAYS);
+    return is_stable;
 }
 
 /* The rehearsal of an atomic batch has no purges, and admits the batch only if it fills at most half of the limit. */

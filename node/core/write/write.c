@@ -8,7 +8,6 @@
 #include "node/core/origins/merged.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/access.h"
 #include "node/core/show/report.h"
@@ -273,7 +272,7 @@ static int accept_write(struct gs_core *core, struct gs_command *command, const 
 static int remember_answer(struct gs_core *core, const struct gs_write *write, int error, const struct gs_op *guard,
                            uint64_t *group) {
     char name[GS_ID_BYTES_MAX];
-    uint32_t number = guard != NULL && gs_forms_may_write(core, GS_FORM_NAMES) ? number_op(write, guard) : UINT32_MAX;
+    uint32_t number = guard != NULL ? number_op(write, guard) : UINT32_MAX;
     const struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_REQUEST_TYPE, strlen(GS_REQUEST_TYPE)),
                                            .aggregate_id = gs_idempotency_name_answer(error, number, name)};
     const struct gs_write record = {.event_type = gs_slice_make("gs.answered", 11),

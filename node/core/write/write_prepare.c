@@ -353,8 +353,8 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
     struct gs_arena *arena = violations->arena;
     const struct gs_rules *rules = find_rules(core, target->write, change);
     const struct gs_aggregate *aggregate = target->aggregate;
+    gs_write_stamp_name(core, change, stamp);
     int error = check_new_name(change, target, &result->problem);
-    error = error != 0 ? error : gs_write_admit_name(core, change, stamp, &result->problem);
     error = error != 0 ? error : check_merged(core, change, target, &result->problem);
     error = error != 0 ? error : check_precondition(change, target, result);
     error = error != 0 ? error : gs_write_check_base(core, change, target, result);

@@ -114,7 +114,7 @@ export async function rules(root, signal, parts) {
     const done = await ask({ title: `Apply this schema to the type ${type}?`, button: "Apply", act: ({ options }) => callAll("PUT", path, schema, options),
       text: [h("p", null, "Every region will reject writes that violate the schema."), reachOf("schemas"), playerAccess(schema),
         plans.map((plan, index) => [plans.length > 1 && h("h3", null, `Shard ${index}`), contradictions(plan),
-          (plan.warnings ?? []).map((/** @type {any} */ one) => h("p", { class: "warn" }, `Warning${one.code === "region_too_old" ? ` for ${one.region}` : ""}: ${one.detail}.`))])] });
+          (plan.warnings ?? []).map((/** @type {any} */ one) => h("p", { class: "warn" }, `Warning: ${one.detail}.`))])] });
     if (done) known.set(type, schema);
   });
   const free = () => ask({ title: `Delete the schema of the type ${type}?`, button: "Delete schema", danger: true,

@@ -24,7 +24,6 @@ struct gs_peer_report {
     bool was_heard;
     bool is_retired;
     bool is_suspended;
-    bool ignores_schemas;   /* the peer runs a release that does not support schemas */
     uint64_t round_trip_ms; /* the round-trip time to the peer; valid if `is_linked` is set */
     uint64_t silent_ms;     /* the time since the last contact; valid if `was_heard` is set */
     const char **addresses; /* the addresses that the peer advertises */

@@ -44,9 +44,6 @@ void gs_render_peer(const struct gs_peer_report *peer, struct gs_buffer *out) {
     gs_json_end_array(out);
     gs_json_text(out, "version", peer->version);
     gs_json_text(out, "notice", peer->notice);
-    if (peer->ignores_schemas) {
-        gs_json_bool(out, "enforcesSchemas", false);
-    }
     gs_json_text(out, "location", peer->location);
     gs_json_object(out, "lag");
     gs_json_uint(out, "events", peer->lag_events);

@@ -9,7 +9,6 @@
 
 #include "gossip/actor.h"
 #include "node/base/clock.h"
-#include "node/core/peers/forms.h"
 #include "node/history/past.h"
 #include "node/model/actor.h"
 #include "node/runtime/gateway/bans.h"
@@ -91,12 +90,10 @@ static int decide(struct gs_request *request, const struct gs_ban *ban, struct g
     char id[GS_BAN_ID_SIZE];
     struct gs_buffer value = {0};
     gs_ban_write(ban, &value);
-    const bool needs_ids = ban->banned && gs_actor_names_player_id(ban->subject);
     const struct gs_admin_decision decision = {.type = GS_BAN_TYPE,
                                                .id = gs_ban_id(ban->subject, id),
                                                .event_type = ban->banned ? "gs.ban" : "gs.unban",
                                                .member = GS_BAN_MEMBER,
-                                               .feature_level = needs_ids ? GS_FORM_PLAYER_IDS : GS_FORM_BASE,
                                                .value = gs_slice_make(value.bytes, value.length)};
     int error = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_await_decision(request, &decision);
     gs_buffer_close(&value);

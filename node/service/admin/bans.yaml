@@ -43,7 +43,7 @@
       cannot ban its own subject. A region accepts at most 100,000 active bans.
 
       To ban a player, use the subject `player:SUB` or `player:PLAYER_ID`. These are separate bans, and either one
-      blocks the player. The second form returns `region_too_old` until all regions support it.
+      blocks the player.
 
       If one region bans a subject while another region concurrently lifts the ban, the later action takes effect in all
       regions. The other action is recorded in the conflict ledger.
@@ -57,7 +57,7 @@
       "200":
         description: The ban is active in this region and is being replicated to the other regions.
         content: {application/json: {schema: {$ref: "#/components/schemas/Ban"}}}
-    x-problems: [too_large, region_too_old, region_retired, draining]
+    x-problems: [too_large, region_retired, draining]
   delete:
     operationId: unbanSubject
     x-lane: worker

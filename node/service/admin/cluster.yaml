@@ -29,7 +29,7 @@
       "200":
         description: The confirmation was accepted.
         content: {application/json: {schema: {$ref: "#/components/schemas/DiskConfirmed"}}}
-    x-problems: [not_found, region_too_old, region_retired, starting]
+    x-problems: [not_found, region_retired, starting]
 /cluster/drain:
   post:
     operationId: drainRegion
@@ -57,7 +57,7 @@
       "200":
         description: The region is drained, and may be stopped.
         content: {application/json: {schema: {$ref: "#/components/schemas/Drain"}}}
-    x-problems: [not_linked, last_region, drain_canceled, region_too_old, region_retired, not_yet_stored, starting]
+    x-problems: [not_linked, last_region, drain_canceled, region_retired, not_yet_stored, starting]
   delete:
     operationId: endDrain
     tags: [cluster]
@@ -160,7 +160,7 @@
       "200":
         description: The region is suspended.
         content: {application/json: {schema: {$ref: "#/components/schemas/Suspension"}}}
-    x-problems: [not_found, suspension_refused, region_too_old, region_retired, not_yet_stored, starting]
+    x-problems: [not_found, suspension_refused, region_retired, not_yet_stored, starting]
 
 # The documents that it takes and gives.
 Cluster:
@@ -304,15 +304,14 @@ Peer:
       type: string
       nullable: true
       description: >-
-        The software version that the peer reports. Null if the peer runs a version before 0.2 or has not reported its
-        version yet.
+        The software version that the peer reports. Null if the peer has not reported its version yet.
     notice:
       type: string
       nullable: true
       description: >-
         A sentence that describes an incompatibility between the peer's version and this node's version, or null if
         there is none.
-    enforcesSchemas: {type: boolean, description: "Present, with the value `false`, only if the peer is known to run a version before 0.2."}
+    enforcesSchemas: {type: boolean, description: "Never present, because every peer enforces schemas."}
     location: *location
     roundTripMs: {type: number, nullable: true, minimum: 0}
     lag:

@@ -80,21 +80,13 @@ static int check_decision(struct gs_request *request, struct gs_response *respon
     return error;
 }
 
-static int await_writes(struct gs_request *request, struct gs_command *command) {
-    if (command->request.write.writes[0].feature_level != 0) {
-        command->wait_ms = GS_CAUSAL_WAIT_DEFAULT_MS;
-        command->waits_max = gs_request_waits_max(request);
-    }
-    return gs_await_command(request, command, check_decision);
-}
-
 int gs_await_decision(struct gs_request *request, const struct gs_admin_decision *decision) {
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     if (command == NULL || make_write(request, decision, command) != 0) {
         gs_command_free(command);
         return gs_fault_set(&request->fault, GS_ENOMEM);
     }
-    return await_writes(request, command);
+    return gs_await_command(request, command, check_decision);
 }
 
 static int write_plan(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -110,7 +102,7 @@ static int write_plan(struct gs_request *request, struct gs_response *response, 
     command->request.write.writes = plan->writes;
     command->request.write.count = plan->write_count;
     command->request.write.atomic = plan->write_count > 1;
-    return await_writes(request, command);
+    return gs_await_command(request, command, check_decision);
 }
 
 int gs_await_plan(struct gs_request *request, const struct gs_backend_request *plan) {

@@ -21,7 +21,7 @@ struct gs_admin_decision {
     struct gs_slice reason; /* set as the member `reason`: a text, in canonical encoding; empty: nobody gave one */
     struct gs_precondition precondition;
     bool keeps_definition;  /* as in gs_write */
-    uint32_t feature_level; /* that every member must have; the write waits briefly for their declarations */
+    uint32_t feature_level; /* that every member must have */
 };
 
 /* Writes the decision in the name of the request's subject, and waits until it is stored. Its slices are copied, and

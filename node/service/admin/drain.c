@@ -17,7 +17,7 @@
 enum {
     BODY_DEPTH_MAX = 4,
     POLL_MS = 25,
-    DECLARATIONS_MS = 5000, /* in a new cluster, the members first declare their versions and the membership */
+    DECLARATIONS_MS = 5000, /* in a new cluster, the members first agree on the membership */
     WAIT_MS = 20000
 };
 

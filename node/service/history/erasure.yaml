@@ -62,7 +62,7 @@
       "200":
         description: The aggregate is erased in this region, and the erasure is being replicated to the other regions.
         content: {application/json: {schema: {$ref: "#/components/schemas/Erasure"}}}
-    x-problems: [region_too_old, region_retired, draining, not_yet_stored, starting, store_outcome_unknown]
+    x-problems: [region_retired, draining, not_yet_stored, starting, store_outcome_unknown]
   get:
     operationId: getErasure
     x-current-state: true

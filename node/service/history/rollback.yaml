@@ -22,8 +22,6 @@
 
       After a split, the response is `cross_shard` if a canceled event also changed an aggregate of another shard.
 
-      A region that runs version 0.2 waits only 6 seconds for a competing rollback.
-
       The rollback event is written even if its only effect is to free grant names. If a second rollback undoes the
       first, those names count as used again. Amounts that the second rollback returns to a bounded counter go into the
       counter's pool, and are marked `"once":"gs.rollback"` in the event. To replace a bounded counter with a field of

@@ -18,7 +18,6 @@
 
 #include "gossip/actor.h"
 #include "node/base/clock.h"
-#include "node/core/peers/forms.h"
 #include "node/history/erase.h"
 #include "node/model/actor.h"
 #include "node/store/log/rewrite.h"
@@ -222,8 +221,7 @@ static int hide_actor(struct gs_request *request, struct gs_slice subject, struc
                                                .id = gs_actor_id_text(&id),
                                                .event_type = "gs.erase_subject",
                                                .member = "at",
-                                               .value = gs_slice_make(now.bytes, now.length),
-                                               .feature_level = GS_FORM_SUBJECTS};
+                                               .value = gs_slice_make(now.bytes, now.length)};
     gs_step_push(request, erase_lost_writes);
     const int result = now.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_await_decision(request, &decision);
     gs_buffer_close(&now);

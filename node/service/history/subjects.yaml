@@ -55,7 +55,7 @@
       "200":
         description: One segment of the log was processed.
         content: {application/json: {schema: {$ref: "#/components/schemas/SubjectErased"}}}
-    x-problems: [region_too_old, region_retired, draining]
+    x-problems: [region_retired, draining]
 
 # The documents that it takes and gives.
 SubjectExport:

@@ -202,9 +202,8 @@ parameters:
       counter or to satisfy `Stored-In`. Values above 10,000 are treated as 10,000. The timeout for the ownership
       transfer of an aggregate with a home is this value or 3,000, whichever is greater.
 
-      A one-time increment (`once`) or a leaderboard reset also waits until every region has reported its software
-      version. The wait lasts up to 2 s for a disconnected region and up to 5 s for a connected one. The write then
-      fails with 409 `region_too_old`. This header can extend that wait, and `Wait: 0` disables it.
+      In a new cluster, a write that may grant an amount also waits up to 5 s for the regions to agree on the membership.
+      This header can extend that wait, and `Wait: 0` disables it.
     schema: {type: integer, minimum: 0, maximum: 999999999, default: 1000}
   StoredIn:
     name: Stored-In

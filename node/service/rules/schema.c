@@ -8,7 +8,6 @@
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
 #include "node/service/rules/schema_names.h"
-#include "node/service/rules/schema_warnings.h"
 #include "node/service/state/writing.h"
 
 #include "node/base/clock.h"
@@ -202,7 +201,6 @@ struct against {
     uint32_t page; /* the core loads so many aggregates for its next step, and checks as many as it has time for */
     struct gs_slice type;
     struct gs_slice document;
-    uint32_t feature_level; /* the feature level that the document needs */
     bool force;
     bool is_unchanged;    /* `document` is the stored schema */
     bool deletes;         /* the schema is removed, and `document` is {} */
@@ -326,7 +324,6 @@ static int decide(struct gs_request *request, struct gs_response *response, stru
         .member = "schema",
         .value = gs_slice_make(value.bytes, value.length),
         .beside = {{"index", gs_slice_make(index.bytes, index.length)}, {GS_SCHEMA_LINKS, against->links}}};
-    decision.feature_level = against->feature_level;
     decision.keeps_definition = against->is_unchanged;
     decision.precondition = against->precondition;
     decision.precondition.has_version = true;
@@ -415,11 +412,9 @@ int gs_handle_put_schema(struct gs_request *request, struct gs_response *respons
     if (error != 0) {
         return error;
     }
-    against->feature_level = rules.feature_level;
     gs_access_warnings_write(&rules, request->service->region, &against->warnings);
     gs_step_push(request, write_response);
-    return gs_await_schema_warnings(request, &against->warnings,
-                                    gs_query_is(request, "dryRun", "true") ? scan : replace);
+    return gs_step_then(request, gs_query_is(request, "dryRun", "true") ? scan : replace);
 }
 
 int gs_handle_delete_schema(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

@@ -41,9 +41,6 @@
       Existing aggregates are not modified. The response lists those that violate the new schema. A schema under which a
       renamed field would lose its value is rejected with 409 `rename_conflict`.
 
-      While any region runs version 0.2, a schema is rejected with `region_too_old` if it inherits former field names,
-      has rules inside a renamed map, or renames a field to a name that already holds values.
-
       A schema undoes an existing rename if it omits the field, points the field's `was` setting elsewhere, or declares
       two of the field's names as separate fields. Such a schema is accepted only if a complete scan finds no aggregate
       with that field. If `was` is set to the field's original name, the names that the field had in between are
@@ -77,7 +74,7 @@
       "200":
         description: The schema is in effect. With `dryRun`, the schema is acceptable but was not stored.
         content: {application/json: {schema: {$ref: "#/components/schemas/SchemaSet"}}}
-    x-problems: [too_large, type_mismatch, invalid_path, precondition_failed, volatile_type, rename_conflict, region_too_old, region_retired, draining, starting, store_outcome_unknown]
+    x-problems: [too_large, type_mismatch, invalid_path, precondition_failed, volatile_type, rename_conflict, region_retired, draining, starting, store_outcome_unknown]
   delete:
     operationId: deleteSchema
     x-lane: worker
@@ -280,8 +277,8 @@ SchemaSet:
     warnings:
       type: array
       description: >-
-        Present if the schema may not have the intended effect. `region_too_old` names a region whose version does not
-        enforce schemas. `access_rule_ineffective` describes an access rule that may admit nobody; its `region` is the
+        Present if the schema may not have the intended effect. `region_too_old` does not occur.
+        `access_rule_ineffective` describes an access rule that may admit nobody; its `region` is the
         region that responds. `access_removal_unsafe` likewise describes a rule whose field players can write, so that a
         concurrent write can undo the removal of a player.
         `access_rule_shared_map` describes a rule that lets several players set a whole map.

@@ -1,6 +1,5 @@
 #include "node/service/state/event_item.h"
 
-#include "node/core/peers/forms.h"
 #include "node/model/import.h"
 #include "node/service/request/members.h"
 #include "node/service/request/text.h"
@@ -215,7 +214,6 @@ static int parse_used_names(const struct parsing *parsing, const struct gs_event
         return gs_problem_set(parsing->problem, GS_EINVAL, field, "cannot be combined with \"changes\" or \"once\"");
     }
     change->used_names = value;
-    write->feature_level = GS_FORM_IMPORTS;
     return 0;
 }
 
@@ -231,7 +229,6 @@ static int parse_event_type(const struct parsing *parsing, const struct gs_event
                               "an import that skips rules needs the scope admin");
     }
     write->event_type = gs_text_slice(GS_IMPORT_EVENT_TYPE);
-    write->feature_level = GS_FORM_IMPORTS;
     return 0;
 }
 

@@ -92,7 +92,7 @@
           event.
         headers: {Already-Applied: {$ref: "#/components/headers/AlreadyApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Newly-Written: {$ref: "#/components/headers/NewlyWritten"}, Home: {$ref: "#/components/headers/Home"}, Retry-After: {$ref: "#/components/headers/RetryUnreachable"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/EventBatch"}}}
-    x-problems: [cross_shard, erased, version_conflict, idempotency_key_reused, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, wrong_season, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, draining, region_too_old, starting, store_outcome_unknown]
+    x-problems: [cross_shard, erased, version_conflict, idempotency_key_reused, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, wrong_season, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, draining, starting, store_outcome_unknown]
 
 # The documents that it takes and gives.
 NewEvents:

@@ -125,7 +125,7 @@
           it. In that case, a change with `once` returns 200 instead. A player who may not read the aggregate always
           gets 204 without an ETag.
         headers: {ETag: {$ref: "#/components/headers/PresentETag"}, Preference-Applied: {$ref: "#/components/headers/PreferenceApplied"}, Already-Applied: {$ref: "#/components/headers/AlreadyApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
-    x-problems: [version_conflict, idempotency_key_reused, precondition_failed, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, wrong_season, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, draining, region_too_old, starting, store_outcome_unknown]
+    x-problems: [version_conflict, idempotency_key_reused, precondition_failed, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, wrong_season, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, draining, starting, store_outcome_unknown]
   delete:
     operationId: deleteState
     tags: [state]

@@ -632,18 +632,6 @@ class Regions(unittest.TestCase):
                 network.heal()
                 self.assertEqual(socket.receive()["error"]["code"], "forbidden")
 
-    def test_new_schema_members_need_every_region(self):
-        with Cluster(PROGRAM, regions=["eu-west", "us-east"], start=False, GS_START_WAIT="0") as cluster:
-            eu, us = cluster
-            eu.start()
-            wait_for("a writable region", lambda: eu.call("PUT", "/schema/plain", {}).status == 200)
-            for schema in (GUILD, {"personal": True}, {"fields": {"/chat": {"type": "log"}}},
-                           {"fields": {"/tags": {"type": "set", "maxLength": 5}}},
-                           {"fields": {"/name": {"type": "register", "maxBytes": 5}}}):
-                self.assertEqual(eu.call("PUT", "/schema/guild", schema).json["code"], "region_too_old")
-            us.start()
-            wait_for("both regions have declared", lambda: eu.call("PUT", "/schema/guild", GUILD).status == 200)
-
 
 if __name__ == "__main__":
     unittest.main()

@@ -229,12 +229,12 @@ class Erasure(unittest.TestCase):
         self.assertEqual(self.eu.call("POST", ADA + "/erase", {"reason": "x"},
                                       bearer=token("server", "state:read state:write")).status, 403)
 
-    def test_a_region_that_has_not_declared_its_version(self):
+    def test_regions_that_have_never_run_do_not_delay_an_erasure(self):
         with Cluster(PROGRAM, start=False) as cluster:
             cluster[EU].start(wait=False)
             cluster[EU].wait_ready()
             answer = cluster[EU].call("POST", ADA + "/erase", {"reason": "x"}, {"Wait": "0"})
-            self.assertEqual((answer.status, answer.json["code"]), (409, "region_too_old"))
+            self.assertEqual(answer.status, 200, answer)
 
 
 if __name__ == "__main__":

@@ -117,10 +117,10 @@ class Changes(unittest.TestCase):
         self.cluster.wait_agreed()
         self.play(self.us, "bob")
 
-    def test_a_new_cluster_waits_for_every_key(self) -> None:
-        """us-east cannot tell whether ap-south has begun a cluster with others, although eu-west is content."""
-        with Cluster(PROGRAM, start=False) as self.cluster:
-            eu, us, _ = self.cluster
+    def test_a_new_cluster_waits_for_a_majority(self) -> None:
+        """us-east cannot tell whether the two other regions have begun a cluster, although eu-west is content."""
+        with Cluster(PROGRAM, regions=(*REGIONS, "idle"), start=False) as self.cluster:
+            eu, us, _, _ = self.cluster
             eu.extra["GS_TRUST_FILE"] = os.path.join(eu.directory, "trust")
             self.trust(eu, EU, US)
             eu.start(wait=False)
@@ -129,7 +129,7 @@ class Changes(unittest.TestCase):
             eu.write("player/ada", increment("/gems"))
             wait_for("eu-west has declared its members", lambda: any(
                 "sees" in item["state"] for item in us.call("GET", "/state/gs.member").json["items"]))
-            self.assertEqual(us.patch("player/ada", increment("/gems"), once="reward").json["code"], "region_too_old")
+            self.assertEqual(us.patch("player/ada", increment("/gems"), once="reward").status, 200)
             self.assertEqual([node.status()["membersAgreed"] for node in (eu, us)], [False, False])
 
     def test_sign_ups_go_on_while_a_region_is_restored_or_retired(self) -> None:

@@ -216,6 +216,22 @@ class ByHand(Case):
         self.assert_refused(eu, "three or more regions")
         self.assertEqual([eu.status()[name] for name in ("suspendAfterMs", "fenced")], [0, False])
 
+    def test_two_regions_of_three_drain_and_are_never_fenced(self) -> None:
+        self.cluster = self.enterContext(Cluster(PROGRAM, start=False, GS_SUSPEND_AFTER="5000"))
+        eu, ap = self.cluster[EU], self.cluster[AP]
+        eu.start(wait=False)
+        ap.start()
+        eu.wait_ready()
+        write(ap, "purse/ada", op("create", "/gold", type="bounded_counter", initial=10))
+        drain = wait_for("a drain", lambda: (answer := ap.call("POST", "/cluster/drain")).status == 200 and answer)
+        self.assertEqual(drain.json["to"], EU)
+        self.assertEqual(condition(eu, "suspend_after_unused")["region"], US)
+        ap.kill()
+        wait_for("the link is down", lambda: eu.peer(AP)["reach"] == "none")
+        self.assert_refused(eu, f"{US} is unreachable too")
+        self.assertEqual([eu.status()[name] for name in ("suspendAfterMs", "fenced")], [0, False])
+        self.assertEqual(write(eu, "purse/ada", increment("/gold", -10)), {"gold": 0})
+
     def test_a_key_that_has_never_joined(self) -> None:
         self.cluster = self.enterContext(Cluster(PROGRAM, regions=(*REGIONS, "idle"), start=False,
                                                  GS_SUSPEND_AFTER="5000"))

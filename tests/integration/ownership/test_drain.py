@@ -45,7 +45,7 @@ class Drain(unittest.TestCase):
         """The response, once the links are not in doubt."""
         def attempt():
             answer = node.call("POST", "/cluster/drain", body)
-            return answer.json.get("code") not in ("not_linked", "not_yet_stored", "region_too_old") and answer
+            return answer.json.get("code") not in ("not_linked", "not_yet_stored") and answer
         return wait_for("a drain", attempt, 120)
 
     def command(self, node, *arguments):

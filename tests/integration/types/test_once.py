@@ -46,7 +46,7 @@ CLAIM = add(100, "daily-31")
 
 class NewCluster(unittest.TestCase):
     @timed
-    def test_the_first_writes_wait_for_the_versions_of_the_others(self):
+    def test_the_first_writes_can_use_every_feature(self):
         with Cluster(PROGRAM) as cluster:
             batch = {"atomic": True, "events": [event("plain/a", CLAIM), event("plain/b", CLAIM)]}
             answer = cluster["eu-west"].call("POST", "/events", batch, WAIT)
@@ -54,12 +54,12 @@ class NewCluster(unittest.TestCase):
             reset = {"ops": [{"op": "reset", "path": "/board", "season": 1}, CLAIM]}
             self.assertEqual(cluster["us-east"].call("PATCH", "/state/plain/c", reset, WAIT).status, 200)
 
-    def test_a_member_that_never_starts_is_named(self):
+    def test_a_member_that_never_starts_does_not_stop_a_reward(self):
         with Cluster(PROGRAM, regions=("eu-west", "us-east"), start=False) as cluster:
             cluster["eu-west"].start()
-            answer = cluster["eu-west"].call("PATCH", "/state/plain/a", {"ops": [CLAIM]})
-            self.assertEqual((answer.status, answer.json["code"]), (409, "region_too_old"))
-            self.assertIn("us-east", answer.json["detail"])
+            for _ in range(2):
+                answer = cluster["eu-west"].call("PATCH", "/state/plain/a", {"ops": [CLAIM]})
+                self.assertEqual((answer.status, answer.json["state"]), (200, {"gold": 100}))
 
 
 class Storage(unittest.TestCase):
