@@ -47,6 +47,11 @@ static int read_member(struct gs_slice name, struct gs_slice value, struct gs_ar
         definition->redraws = gs_read_bool(&reader);
         return reader.error == 0 ? 0 : reject_member(name, "must be true or false", problem);
     }
+    if (gs_slice_is(name, GS_ONE_KEY_FORM)) {
+        definition->has_one_key_form = gs_read_bool(&reader);
+        definition->names_key_form = true;
+        return reader.error == 0 ? 0 : reject_member(name, "must be true or false", problem);
+    }
     if (gs_slice_is(name, "keys")) {
         const struct gs_slice kind = gs_read_str(&reader, SIZE_MAX);
         definition->keys = gs_slice_is(kind, "integer") ? GS_ACTION_KEYS_INTEGER : GS_ACTION_KEYS_STRING;
@@ -75,7 +80,9 @@ static int read_member(struct gs_slice name, struct gs_slice value, struct gs_ar
         return gs_declarations_read("result", value, arena, &definition->results, problem);
     }
     return reject_member(
-        name, "is unknown: an action may have source, players, args, result, keys, storedIn, redraw and lib", problem);
+        name,
+        "is unknown: an action may have source, players, args, result, keys, oneKeyForm, storedIn, redraw and lib",
+        problem);
 }
 
 int gs_action_definition_read(struct gs_slice document, struct gs_arena *arena,

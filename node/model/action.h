@@ -10,6 +10,8 @@ enum {
     GS_ACTION_BYTES_MAX = 512 * 1024 /* of a definition, including libraries that it does not load */
 };
 
+#define GS_ONE_KEY_FORM "oneKeyForm"
+
 /* The member `keys`: how the function sees a map's key such as "7". */
 enum gs_action_keys { GS_ACTION_KEYS_UNDECLARED, GS_ACTION_KEYS_STRING, GS_ACTION_KEYS_INTEGER };
 
@@ -18,6 +20,8 @@ struct gs_action_definition {
     struct gs_slice lib, args, result; /* these members as canonical maps; each is empty if it is absent */
     bool players;                      /* player tokens may call the action */
     bool redraws;                      /* a failed call leaves no seed */
+    bool has_one_key_form;             /* the member `oneKeyForm` */
+    bool names_key_form;               /* that member is present */
     uint32_t stored_in;                /* the least Stored-In of a client's call, or 0 if the member is absent */
     enum gs_action_keys keys;
     struct gs_declaration arguments, results; /* `args` and `result`; each is zeroed if it is absent */

@@ -3,6 +3,7 @@
 #include "node/script/constructors.h"
 #include "node/script/context.h"
 #include "node/script/diagnostics.h"
+#include "node/script/keys.h"
 #include "node/script/language.h"
 #include "node/script/modules.h"
 #include "node/script/proxy.h"
@@ -53,11 +54,13 @@ static int call_run(lua_State *lua) {
 
 /* Runs the modules at stack index 1. Returns call_run and its two arguments, which stay on the image's stack. */
 static int load(lua_State *lua) {
+    struct gs_script_modules *modules = lua_touserdata(lua, 1);
+    gs_keys_open(lua, modules->has_one_key_form);
     gs_script_values_open(lua);
     gs_constructors_open(lua);
     gs_script_sort_open(lua);
     lua_register(lua, "print", gs_script_print);
-    gs_script_modules_load(lua, lua_touserdata(lua, 1));
+    gs_script_modules_load(lua, modules);
     gs_constructors_finish(lua);
     lua_pushcfunction(lua, call_run);
     if (lua_getglobal(lua, "run") != LUA_TFUNCTION || lua_iscfunction(lua, -1)) {
@@ -91,10 +94,10 @@ static int compile(struct gs_script *script, struct gs_script_modules *modules, 
 }
 
 int gs_script_compile_action(struct gs_scripts *scripts, struct gs_slice source, struct gs_slice libraries,
-                             struct gs_script **ret_script, struct gs_script_location *location,
+                             bool has_one_key_form, struct gs_script **ret_script, struct gs_script_location *location,
                              struct gs_problem *problem) {
     struct gs_script_location unused;
-    struct gs_script_modules modules = {.source = source, .libraries = libraries};
+    struct gs_script_modules modules = {.source = source, .libraries = libraries, .has_one_key_form = has_one_key_form};
     location = location != NULL ? location : &unused;
     *location = (struct gs_script_location){0};
     int error = gs_script_modules_check(&modules, problem);

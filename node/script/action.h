@@ -139,12 +139,13 @@ struct gs_script_outcome {
 };
 
 /* Compiles `source` and runs its top-level code once. `libraries` is a canonical map from names to sources, or empty; a
- * library is compiled when top-level code requires it. Nothing is borrowed. Free the script with gs_script_free.
+ * library is compiled when top-level code requires it. `has_one_key_form` selects the rule for keys (keys.h). Nothing
+ * is borrowed. Free the script with gs_script_free.
  *
  * Returns 0, GS_ENOMEM, GS_ETOOBIG or GS_EINVAL. The problem's field is "/source", "/lib" or "/lib/NAME", and its
  * detail begins with `line 3: ` or `library "NAME", line 3: `. `location` and `problem` may be NULL. */
 int gs_script_compile_action(struct gs_scripts *scripts, struct gs_slice source, struct gs_slice libraries,
-                             struct gs_script **ret_script, struct gs_script_location *location,
+                             bool has_one_key_form, struct gs_script **ret_script, struct gs_script_location *location,
                              struct gs_problem *problem);
 
 /* Runs a script from gs_script_compile_action, and always fills `outcome`. Returns

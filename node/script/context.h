@@ -5,12 +5,13 @@
 
 #include "node/script/room.h"
 
-/* The state of one run. The members after the pointers are initially zero. */
+/* The state of one run. The members after `problem` are initially zero. */
 struct gs_script_context {
     const struct gs_script_call *call;
     struct gs_script_outcome *outcome;
     struct gs_problem *problem; /* for the host's callbacks */
     uint32_t reads, doubts;
+    const struct gs_doubt *last_doubt; /* see fills.h */
     bool has_warned_of_keys, has_warned_of_length;
     bool has_seen_integer_keys; /* The script has received an integer as the key of a map. */
     uint64_t draws;             /* The random words that the run has used. */

@@ -228,7 +228,10 @@ static unsigned find_habits(struct gs_slice source, struct gs_token previous, st
     return begins_key_loop(source, previous, token) ? find_loop_habits(source, token, 0, compares) : 0;
 }
 
-void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source, struct gs_arena *code) {
+void gs_fills_scan(lua_State *lua, struct gs_slice source, struct gs_arena *code) {
+    lua_Debug function;
+    lua_pushvalue(lua, -1);
+    (void)lua_getinfo(lua, ">S", &function);
     uint8_t variables[NAME_SLOTS] = {0};
     bool converts = false, compares = false;
     const size_t size = (size_t)survey(source, variables, &converts, &compares) + 1;
@@ -240,7 +243,7 @@ void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source, st
     for (size_t i = 0; i < size; i++) {
         lines[i] = converts ? GS_USE_KEYS : 0;
     }
-    lua_setfield(lua, LUA_REGISTRYINDEX, chunk);
+    lua_rawsetp(lua, LUA_REGISTRYINDEX, function.source);
     struct bracket open[NESTING_MAX] = {0};
     size_t depth = 0;
     struct gs_token previous = {0};
@@ -273,7 +276,7 @@ static unsigned read_calling_line(lua_State *lua) {
     if (lua_getstack(lua, 1, &caller) == 0 || lua_getinfo(lua, "Sl", &caller) == 0 || caller.currentline <= 0) {
         return BY_LENGTH; /* a function such as table.insert */
     }
-    (void)lua_getfield(lua, LUA_REGISTRYINDEX, caller.source);
+    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, caller.source);
     const struct gs_slice *lines = lua_touserdata(lua, -1);
     lua_pop(lua, 1);
     const bool is_known = lines != NULL && (size_t)caller.currentline < lines->length / sizeof(uint16_t);
@@ -301,19 +304,26 @@ enum gs_fill gs_fills_classify(lua_State *lua) {
     return (flags & BY_POSITION) == 0 && (flags & ids) != 0 ? GS_FILL_ID : GS_FILL_POSITION;
 }
 
-void gs_fills_doubt(lua_State *lua, int index) {
-    const void *table = lua_topointer(lua, index);
+struct gs_doubt {
+    const void *table;
     struct gs_script_site site;
+    const struct gs_doubt *older;
+};
+
+void gs_fills_doubt(lua_State *lua, int index) {
     struct gs_script_context *context = gs_room_of(lua)->context;
-    if (context != NULL && context->doubts++ < DOUBTS_MAX && gs_script_locate(lua, &site)) {
-        *(struct gs_script_site *)lua_newuserdatauv(lua, sizeof site, 0) = site;
-        lua_rawsetp(lua, LUA_REGISTRYINDEX, table);
+    struct gs_doubt doubt = {.table = lua_topointer(lua, index)};
+    if (context != NULL && context->doubts++ < DOUBTS_MAX && gs_script_locate(lua, &doubt.site)) {
+        doubt.older = context->last_doubt;
+        context->last_doubt = gs_room_need(lua, gs_arena_copy(context->call->arena, &doubt, sizeof doubt));
     }
 }
 
 const struct gs_script_site *gs_fills_find_doubt(lua_State *lua, int index) {
-    (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, lua_topointer(lua, index));
-    const struct gs_script_site *site = lua_touserdata(lua, -1);
-    lua_pop(lua, 1);
-    return site;
+    const struct gs_script_context *context = gs_room_of(lua)->context;
+    const struct gs_doubt *doubt = context != NULL ? context->last_doubt : NULL;
+    while (doubt != NULL && doubt->table != lua_topointer(lua, index)) {
+        doubt = doubt->older;
+    }
+    return doubt != NULL ? &doubt->site : NULL;
 }

@@ -2,14 +2,18 @@
  *
  * `list[#list + 1] = x` and `bag[item] = x` can build the same Lua table, which JSON then stores as a list. A table is
  * doubtful if it has received the key 1 as an id, or if it is the copy of a map and was not appended to. It gets a
- * warning if it becomes a list. Private to node/script/. */
+ * warning if it becomes a list.
+ *
+ * This guess is FROZEN. It decides results in actions without `oneKeyForm`, so any extension would change a deployed
+ * game, and the test `frozen_keys` rejects it. With that declaration, it decides only warnings, so no function here may
+ * use a run's steps or memory. Private to node/script/. */
 #ifndef GS_NODE_SCRIPT_FILLS_H
 #define GS_NODE_SCRIPT_FILLS_H
 
 #include "node/script/diagnostics.h"
 
-/* Classifies the lines of a source that Lua has compiled under the name `chunk`. The result is in `code`. */
-void gs_fills_scan(lua_State *lua, const char *chunk, struct gs_slice source, struct gs_arena *code);
+/* Classifies the lines of the source whose compiled function is on top of the stack. The result is in `code`. */
+void gs_fills_scan(lua_State *lua, struct gs_slice source, struct gs_arena *code);
 
 enum gs_fill {
     GS_FILL_APPEND,   /* by a function such as table.insert, or with `#` in the index */

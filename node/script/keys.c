@@ -12,7 +12,7 @@
 
 #include <lauxlib.h>
 
-enum { ENTRIES_PER_STEP = 4, PROBE_STEPS = 2 };
+enum { ENTRIES_PER_STEP = 4 };
 
 /* The addresses are the keys of the metatables in the registry. */
 static const char marks[GS_MARKS];
@@ -43,7 +43,11 @@ struct gs_slice gs_keys_name(lua_State *lua, int index) {
 }
 
 void gs_keys_check_position(lua_State *lua, int index) {
-    if (lua_type(lua, index) == LUA_TSTRING) {
+    int64_t integer = 0;
+    if (lua_type(lua, index) == LUA_TSTRING && gs_keys_have_one_form(lua) && read_digits(lua, index, &integer)) {
+        lua_pushinteger(lua, integer);
+        lua_replace(lua, index);
+    } else if (lua_type(lua, index) == LUA_TSTRING) {
         gs_script_warn(
             lua,
             "the string \"%.32s\" finds nothing in a list, set or leaderboard: search it with ipairs, or use "
@@ -117,7 +121,7 @@ static int map_insert(lua_State *lua) {
         const bool appends = mark == GS_MARK_APPENDED ? position == (lua_Integer)lua_rawlen(lua, TABLE) + 1
                                                       : position == 1 && lua_next(lua, TABLE) == 0;
         const enum gs_fill fill = position != 0 && mark == GS_MARK_COPY ? gs_fills_classify(lua) : GS_FILL_APPEND;
-        const bool is_map = fill == GS_FILL_ID && gs_place_has_integer_keys(lua, NULL);
+        const bool is_map = fill == GS_FILL_ID && gs_place_has_integer_keys(lua, NULL) && !gs_keys_have_one_form(lua);
         gs_keys_mark(lua, TABLE, is_map ? GS_MARK_MAP : appends ? GS_MARK_APPENDED : GS_MARK_COPY);
         if (position == 1 && fill != GS_FILL_APPEND) {
             gs_fills_doubt(lua, TABLE);
@@ -150,10 +154,11 @@ static int map_length(lua_State *lua) {
 
 static int list_index(lua_State *lua) {
     gs_keys_check_position(lua, KEY);
-    return 0;
+    (void)lua_rawget(lua, TABLE);
+    return 1;
 }
 
-void gs_keys_open(lua_State *lua) {
+void gs_keys_open(lua_State *lua, bool has_one_form) {
     static const luaL_Reg list[] = {{"__index", list_index}, {NULL, NULL}};
     static const luaL_Reg map[] = {
         {"__len", map_length}, {"__index", map_index}, {"__newindex", map_insert}, {NULL, NULL}};
@@ -167,9 +172,13 @@ void gs_keys_open(lua_State *lua) {
     for (int mark = GS_MARK_LIST; mark < GS_MARKS; mark++) {
         lua_createtable(lua, 1, mark == GS_MARK_LIST ? 1 : 3);
         luaL_setfuncs(lua, methods[mark], 0);
+        if (mark == GS_MARK_LIST && has_one_form) {
+            lua_pushcfunction(lua, numbered_insert);
+            lua_setfield(lua, -2, "__newindex");
+        }
         lua_pushinteger(lua, mark);
         lua_rawseti(lua, -2, MARK_ELEMENT);
         lua_rawsetp(lua, LUA_REGISTRYINDEX, &marks[mark]);
     }
-    gs_keys_open_own(lua);
+    (has_one_form ? gs_keys_open_one_form : gs_keys_open_own)(lua);
 }

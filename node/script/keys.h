@@ -2,7 +2,13 @@
  *
  * JSON has only string keys, and a path stores the integer 7 as "7". A key that a table lacks therefore finds the
  * member with its other form. This holds for the maps of states and arguments, for their copies, and for a script's own
- * tables. An assignment updates the member that the latest lookup of its key has found. Without such a lookup, an own
+ * tables.
+ *
+ * If the action declares `oneKeyForm`, it also holds for lists, and an assignment always updates that member, whose key
+ * keeps its form. The scan of the source (fills.h) then decides only warnings, and affects neither steps nor memory.
+ *
+ * Other actions get the following rule of release 0.7, which is FROZEN: the test `frozen_keys` rejects any change.
+ * An assignment updates the member that the latest lookup of its key has found. Without such a lookup, an own
  * table gets both forms, as in plain Lua, with a warning. A list of JSON has only integer keys.
  *
  * In an own table, the updated member moves to the assigned form, where plain Lua has the new value too. The vacated
@@ -25,14 +31,24 @@ enum gs_mark {
     GS_MARK_MAP,
     GS_MARK_NUMBERED, /* A copy of a map with declared integer keys. It stores "7" as 7. */
     /* A copy of a map. A script may fill an empty one like a list, so it is a list if it has just the integers 1 to n
-     * as keys. An action with integer keys makes it a map by filling it by id (fills.h). */
+     * as keys. Under the frozen rule, an action with integer keys makes it a map by filling it by id (fills.h). */
     GS_MARK_COPY,
     GS_MARK_APPENDED, /* Such a copy while it has only been appended to, so that `#` need not count its members. */
     GS_MARKS
 };
 
 /* Creates the metatables of the marks. */
-void gs_keys_open(lua_State *lua);
+void gs_keys_open(lua_State *lua, bool has_one_form);
+/* Returns that argument, or false in a check. */
+bool gs_keys_have_one_form(lua_State *lua);
+
+/* The next three functions are for actions with one form, and take absolute indexes.
+ * This replaces gs_keys_adopt. Of two forms in the constructor, the integer stays. */
+void gs_keys_adopt_one_form(lua_State *lua, int table, bool may_be_nothing);
+/* Replaces the key with its other form if the table has that. */
+void gs_keys_match_form(lua_State *lua, int table, int key);
+/* Turns the table's keys such as "7" into integers. */
+void gs_keys_convert_digits(lua_State *lua, int table);
 
 /* These set and return the mark of the table at `index`. Only gs_keys_adopt sets GS_MARK_NONE. */
 void gs_keys_mark(lua_State *lua, int index, enum gs_mark mark);
@@ -71,7 +87,8 @@ void gs_keys_push_visit(lua_State *lua, int table, unsigned habits);
  * key that no map can have. They stay valid until the run ends. */
 struct gs_slice gs_keys_name(lua_State *lua, int index);
 
-/* Warns if the key at `index`, with which the script has indexed a list, is a string. */
+/* Warns if the key at `index`, with which the script has indexed a list, is a string. In an action with one form, it
+ * replaces a string such as "7" with the integer instead. */
 void gs_keys_check_position(lua_State *lua, int index);
 
 /* True if the run still needs the warning of the next two functions. It gets at most one. */

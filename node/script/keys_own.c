@@ -1,22 +1,10 @@
-/* The rule of keys.h for the tables that a script constructs itself. */
+/* The frozen rule of keys.h for the own tables of an action that does not declare `oneKeyForm`. */
 #include "node/script/context.h"
 #include "node/script/diagnostics.h"
 #include "node/script/fills.h"
 #include "node/script/keys_private.h"
 
 #include <lauxlib.h>
-
-/* What is known about a script's own table. Each combination has a metatable, which is created on demand. */
-enum {
-    HAS_DIGITS = 1,   /* It has had a key such as "7". Without one, an integer need not be converted to a string. */
-    HAS_NAMES = 2,    /* `run` has added a string key. */
-    IS_CATALOG = 4,   /* Top-level code has given it an integer key. */
-    IS_CONFUSED = 8,  /* It has kept the two forms of a key apart. */
-    IS_OUTDATED = 16, /* One of these was an integer that was assigned beside its string. */
-    IS_NOTHING = 32,  /* It is the table of `return {}`, or of `return {name = nil}`. */
-    HAS_MOVES = 64,   /* A member has moved to the other form of its key. */
-    TRAITS = 128
-};
 
 /* The addresses are the keys of the metatables in the registry. */
 static const char own_marks[TRAITS];
@@ -102,15 +90,6 @@ static void write_note(lua_State *lua, int table, int key, unsigned note) {
         lua_pushinteger(lua, note);
         write_record(lua, &notes, table, key);
     }
-}
-
-/* True if the table has the other form of the key. That form and its value are then on top of the stack. */
-static bool has_other_key(lua_State *lua, int table, int key) {
-    if (!push_other_key(lua, key)) {
-        return false;
-    }
-    lua_pushvalue(lua, -1);
-    return lua_rawget(lua, table) != LUA_TNIL;
 }
 
 static bool has_moves(lua_State *lua, int table) {

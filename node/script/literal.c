@@ -126,7 +126,7 @@ static int probe(lua_State *lua) {
 
 static int run_probe(lua_State *lua) {
     luaL_checkversion(lua);
-    gs_keys_open(lua);
+    gs_keys_open(lua, false);
     gs_constructors_open(lua);
     const struct gs_slice text = gs_constructors_rewrite(lua, gs_slice_make(probe_source, sizeof probe_source - 1));
     (void)luaL_loadbuffer(lua, (const char *)text.bytes, text.length, "=probe"); /* After an error, the call fails. */

@@ -11,6 +11,7 @@ script_lib = static_library(
     'diagnostics.c',
     'fills.c',
     'keys.c',
+    'keys_one.c',
     'keys_own.c',
     'language.c',
     'literal.c',

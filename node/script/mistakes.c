@@ -161,11 +161,13 @@ void gs_mistakes_check_paths(lua_State *lua, const struct gs_script_target *targ
 void gs_mistakes_check_length(lua_State *lua, int (*probe)(lua_State *, int, lua_Integer)) {
     struct gs_scripts *room = gs_room_of(lua);
     const int64_t steps_left = room->steps_left;
-    if (!gs_script_may_warn(lua) || room->context->has_warned_of_length || gs_fills_is_harmless(lua, GS_USE_LENGTH)) {
+    const bool warns =
+        gs_script_may_warn(lua) && !room->context->has_warned_of_length && !gs_fills_is_harmless(lua, GS_USE_LENGTH);
+    if (!warns && !(gs_script_may_warn(lua) && gs_keys_have_one_form(lua))) { /* The probe takes memory. */
         return;
     }
     room->steps_left = GS_SCRIPT_STEPS_MAX;
-    if (probe(lua, 1, lua_tointeger(lua, -1) + 1) != LUA_TNIL) {
+    if (probe(lua, 1, lua_tointeger(lua, -1) + 1) != LUA_TNIL && warns) {
         room->context->has_warned_of_length = true;
         gs_script_warn(lua, "# counts the members of this map, and the key #map + 1 is in use: search for a free key, "
                             "or use table.insert");

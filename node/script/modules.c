@@ -102,13 +102,17 @@ static void run_chunk(lua_State *lua, struct gs_script_modules *modules, const c
         lua_pop(lua, 1);
         rest = text;
         status = lua_load(lua, read_piece, &rest, chunk, "t");
+        if (status == LUA_OK && modules->has_one_key_form) { /* Its tables would have no marks. */
+            scripts->code = NULL;
+            gs_room_fail(lua, "%s:1: tables or expressions are nested too deeply", chunk + 1);
+        }
     }
     scripts->code = NULL;
     if (status != LUA_OK) {
         lua_error(lua);
     }
     if (text.length > 0) {
-        gs_fills_scan(lua, chunk, text, modules->code);
+        gs_fills_scan(lua, text, modules->code);
         scripts->clock_us = 0; /* The size of the source bounds the scan, which must not use up the script's time. */
     }
     const char *reason = NULL;

@@ -8,8 +8,9 @@
 struct gs_script_modules {
     struct gs_slice source;
     struct gs_slice libraries; /* a canonical map, or empty */
-    struct gs_arena *code;     /* receives the bytecode */
-    size_t loaded_bytes;       /* initially 0 */
+    bool has_one_key_form;
+    struct gs_arena *code; /* receives the bytecode */
+    size_t loaded_bytes;   /* initially 0 */
 };
 
 /* Validates the size of the source and the form of `libraries`. Returns 0, GS_EINVAL or GS_ETOOBIG. */

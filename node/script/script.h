@@ -124,7 +124,7 @@ struct gs_script_calls {
     /* See action.h. */
     void (*set_clock)(struct gs_scripts *scripts, uint64_t (*busy_us)(void));
     int (*compile_action)(struct gs_scripts *scripts, struct gs_slice source, struct gs_slice libraries,
-                          struct gs_script **ret_script, struct gs_script_location *location,
+                          bool has_one_key_form, struct gs_script **ret_script, struct gs_script_location *location,
                           struct gs_problem *problem);
     int (*run_action)(const struct gs_script *script, const struct gs_script_call *call,
                       struct gs_script_outcome *outcome, struct gs_problem *problem);

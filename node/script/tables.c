@@ -154,6 +154,9 @@ int gs_tables_next(lua_State *lua) {
     const unsigned habits = gs_keys_prepare_loop(lua, 1, !lua_isnone(lua, 2));
     lua_settop(lua, 2);
     bool from_start = lua_isnil(lua, 2);
+    if (!from_start && gs_keys_have_one_form(lua)) {
+        gs_keys_match_form(lua, 1, 2);
+    }
     struct key from = from_start ? (struct key){0} : read_key(lua, 2);
     struct key best = {0};
     bool found = false;

@@ -15,6 +15,9 @@
 #include <string.h>
 
 #define KEYS_RULE "a list needs the keys 1 to n, and a map needs string keys or json.map(table)"
+#define EMPTY_ADVICE                                                                                                   \
+    "is empty, and becomes {} even if it is meant as a list: create it with json.list() or json.map(), or declare it " \
+    "in "
 
 enum {
     OPS_DEPTH = 2, /* a list of maps */
@@ -282,19 +285,20 @@ static bool is_undeclared(const struct encoder *encoder) {
     return encoder->is_undeclared || describe_keys(encoder) == GS_KEYS_UNDECLARED;
 }
 
+/* Records a warning about the current table. A result has no line. */
+static void warn_here(const struct encoder *encoder, const char *fault) {
+    char message[GS_PROBLEM_DETAIL_MAX];
+    struct gs_script_site site = {0};
+    (void)snprintf(message, sizeof message, "%s%s %s", encoder->label, show_path(encoder).text, fault);
+    (void)gs_script_locate(encoder->lua, &site);
+    gs_script_warn_at(encoder->lua, site, message);
+}
+
 static void check_empty_list(struct encoder *encoder, int index) {
     if (!encoder->has_warned_of_empty && gs_keys_may_be_list(encoder->lua, index, encoder->depth == 0) &&
         gs_script_may_warn(encoder->lua) && is_undeclared(encoder)) {
-        char message[GS_PROBLEM_DETAIL_MAX];
-        (void)snprintf(message, sizeof message,
-                       "%s%s is empty, and becomes {} even if it is meant as a list: create it with json.list() or "
-                       "json.map(), or declare it in %s",
-                       encoder->label, show_path(encoder).text,
-                       encoder->is_undeclared ? "the action's `result`" : "the schema");
-        struct gs_script_site site = {0};
         encoder->has_warned_of_empty = true;
-        (void)gs_script_locate(encoder->lua, &site);
-        gs_script_warn_at(encoder->lua, site, message);
+        warn_here(encoder, encoder->is_undeclared ? EMPTY_ADVICE "the action's `result`" : EMPTY_ADVICE "the schema");
     }
 }
 
@@ -358,6 +362,13 @@ static void encode_table(struct encoder *encoder, int source, int index) {
     lua_settop(lua, base);
     if (mark != GS_MARK_LIST &&
         (describe_keys(encoder) & (counts.is_sequence ? GS_KEYS_IMPLIED_MAP : GS_KEYS_MAY_BE_MAP)) != 0) {
+        (void)push_pairs(encoder, index, true);
+        encode_map(encoder, count, true);
+    } else if (mark == GS_MARK_NONE && !counts.is_sequence && gs_keys_have_one_form(lua)) {
+        if (counts.names == 0) {
+            warn_here(encoder, "becomes a map, because its keys are not 1 to n: close the gaps of a list, or create a "
+                               "map with json.map()");
+        }
         (void)push_pairs(encoder, index, true);
         encode_map(encoder, count, true);
     } else if (counts.names == 0) {
@@ -545,7 +556,9 @@ static int mark_table(lua_State *lua, const char *function, enum gs_mark mark) {
     } else if (!lua_istable(lua, 1)) {
         gs_room_fail(lua, "%s requires a table, not %s", function, gs_room_type(lua, 1));
     }
-    if (mark == GS_MARK_LIST) {
+    if (mark == GS_MARK_LIST && gs_keys_have_one_form(lua)) {
+        gs_keys_convert_digits(lua, lua_gettop(lua));
+    } else if (mark == GS_MARK_LIST) {
         gs_keys_restore_positions(lua, lua_gettop(lua));
     }
     if (mark != GS_MARK_MAP || gs_keys_read_mark(lua, -1) != GS_MARK_NUMBERED) {
@@ -564,7 +577,6 @@ static int json_map(lua_State *lua) {
 
 void gs_script_values_open(lua_State *lua) {
     static const luaL_Reg functions[] = {{"list", json_list}, {"map", json_map}, {NULL, NULL}};
-    gs_keys_open(lua);
     lua_createtable(lua, 0, 3);
     luaL_setfuncs(lua, functions, 0);
     lua_pushlightuserdata(lua, NULL);

@@ -144,7 +144,7 @@ static void measure_action(struct gs_scripts *scripts, const struct action *acti
         script_host_open(&host, state);
         uint64_t at_us[3] = {gs_busy_us()};
         const int error = gs_script_compile_action(scripts, gs_slice_make(source.bytes, source.length),
-                                                   (struct gs_slice){0}, &script, NULL, &problem);
+                                                   (struct gs_slice){0}, false, &script, NULL, &problem);
         at_us[1] = gs_busy_us();
         if (error == 0) {
             (void)gs_script_run_action(script, &host.call, &outcome, &problem);

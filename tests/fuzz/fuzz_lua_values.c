@@ -57,8 +57,8 @@ static struct gs_script *compile(const char *source) {
     static struct gs_scripts *scripts;
     struct gs_script *script = NULL;
     FUZZ_REQUIRE(scripts != NULL || gs_scripts_open(NULL, &scripts) == 0);
-    FUZZ_REQUIRE(gs_script_compile_action(scripts, gs_slice_make(source, strlen(source)), (struct gs_slice){0}, &script,
-                                          NULL, NULL) == 0);
+    FUZZ_REQUIRE(gs_script_compile_action(scripts, gs_slice_make(source, strlen(source)), (struct gs_slice){0}, false,
+                                          &script, NULL, NULL) == 0);
     return script;
 }
 

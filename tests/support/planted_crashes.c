@@ -69,10 +69,10 @@ static int run_action(const struct gs_script *script, const struct gs_script_cal
 }
 
 static int compile_action(struct gs_scripts *scripts, struct gs_slice source, struct gs_slice libraries,
-                          struct gs_script **ret_script, struct gs_script_location *location,
+                          bool has_one_key_form, struct gs_script **ret_script, struct gs_script_location *location,
                           struct gs_problem *problem) {
     plant(source, "compile:");
-    return real_calls.compile_action(scripts, source, libraries, ret_script, location, problem);
+    return real_calls.compile_action(scripts, source, libraries, has_one_key_form, ret_script, location, problem);
 }
 
 static int run_check(const struct gs_script *script, const struct gs_script_source *before,

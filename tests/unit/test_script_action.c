@@ -32,7 +32,8 @@ static struct gs_buffer parse(const char *json) {
 
 static struct gs_script *compile(const char *source) {
     struct gs_script *script = NULL;
-    assert_int_equal(gs_script_compile_action(scripts, text_of(source), (struct gs_slice){0}, &script, NULL, NULL), 0);
+    assert_int_equal(
+        gs_script_compile_action(scripts, text_of(source), (struct gs_slice){0}, false, &script, NULL, NULL), 0);
     return script;
 }
 
@@ -47,7 +48,7 @@ static const char *run(const char *source, const char *libraries_json) {
     script_host_open(&host, VALUE);
     host.call.args = gs_slice_make(host.state.value.bytes, host.state.value.length);
     int error = gs_script_compile_action(scripts, text_of(source), gs_slice_make(libraries.bytes, libraries.length),
-                                         &script, NULL, &problem);
+                                         false, &script, NULL, &problem);
     gs_buffer_close(&libraries);
     error = error != 0 ? error : gs_script_run_action(script, &host.call, &outcome, &problem);
     if (error == 0) {
@@ -160,8 +161,8 @@ static void keys_of_a_state_find_numbers_in_a_catalog(void **state) {
         script_host_open(&host, VALUE);
         host.call.args = gs_slice_make(args.bytes, args.length);
         assert_int_equal(gs_script_compile_action(scripts, text_of(source),
-                                                  gs_slice_make(libraries.bytes, libraries.length), &script, NULL,
-                                                  NULL),
+                                                  gs_slice_make(libraries.bytes, libraries.length), false, &script,
+                                                  NULL, NULL),
                          0);
         assert_int_equal(gs_script_run_action(script, &host.call, &outcome, NULL), 0);
         gs_json_write(outcome.result, &host.log);
@@ -746,7 +747,8 @@ static void every_allocation_may_fail(void **state) {
         host.arena.memory = &memory;
         int error = gs_scripts_open(&memory, &sandbox);
         if (error == 0) {
-            error = gs_script_compile_action(sandbox, text_of(source), (struct gs_slice){0}, &script, NULL, NULL);
+            error =
+                gs_script_compile_action(sandbox, text_of(source), (struct gs_slice){0}, false, &script, NULL, NULL);
         }
         error = error != 0 ? error : gs_script_run_action(script, &host.call, &outcome, NULL);
         assert_int_equal(error, failing.count >= fail_at ? GS_ENOMEM : 0);

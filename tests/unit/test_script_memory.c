@@ -77,7 +77,7 @@ static int play_action(const char *source, struct gs_buffer *out, struct gs_prob
     script_host_open(&host, STATE);
     host.call.args = gs_slice_make(host.state.value.bytes, host.state.value.length);
     int error = gs_script_compile_action(scripts, text_of(source), gs_slice_make(libraries.bytes, libraries.length),
-                                         &script, NULL, problem);
+                                         false, &script, NULL, problem);
     error = error != 0 ? error : gs_script_run_action(script, &host.call, &outcome, problem);
     gs_buffer_append(out, host.log.bytes, host.log.length);
     gs_buffer_append(out, outcome.result.bytes, outcome.result.length);

@@ -3,6 +3,7 @@
 #include "node/base/items.h"
 #include "node/cli/backend/schema_location.h"
 #include "node/cli/show.h"
+#include "node/model/action.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -140,6 +141,10 @@ static bool fail_in_file(struct gs_schema_client *client, const struct gs_schema
     if (client->directory == NULL) {
         (void)snprintf(path, sizeof path, "%s%s", gs_schema_file_label(file), file->name);
         return fail_with_response(client, path, 0);
+    }
+    if (gs_slice_is(field, "/" GS_ONE_KEY_FORM) && gs_slice_is(gs_map_get(file->definition, GS_ONE_KEY_FORM), "\xc3")) {
+        return gs_schema_client_fail(client, "%s does not support " GS_ONE_KEY_FORM ", which requires version 0.8",
+                                     client->url);
     }
     if (find_file(client->directory, file, field, path)) {
         return fail_with_response(client, path, gs_schema_locate_member(path, field));

@@ -5,6 +5,7 @@
 #include "node/cli/backend/schema_table.h"
 #include "node/cli/backend/schema_text.h"
 #include "node/cli/files.h"
+#include "node/model/action.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -15,6 +16,7 @@
 struct writer {
     const char *directory;
     struct gs_problem *problem;
+    const struct gs_schema_folder *before; /* what the directory had */
     bool splits_checks;
     bool has_written; /* a file of the current type or action */
 };
@@ -76,7 +78,8 @@ static int write_sources(struct writer *writer, const struct gs_schema_file *fil
 }
 
 /* Adds the content of a JSON file to `present`. It is empty if the file is invalid, or is required and missing. */
-static int read_present(const char *path, const struct gs_schema_file *file, struct gs_schema_folder *present) {
+static int read_present(const struct writer *writer, const char *path, const struct gs_schema_file *file,
+                        struct gs_schema_folder *present) {
     struct gs_buffer value = {0};
     if (file->kind == GS_FILE_ACTION && access(path, F_OK) != 0) {
         gs_write_map(&value, 0);
@@ -84,7 +87,12 @@ static int read_present(const char *path, const struct gs_schema_file *file, str
                gs_value_kind(gs_contents_of(&value)) != GS_KIND_MAP) {
         value.length = 0;
     }
-    int error = gs_schema_folder_add(present, file->kind, gs_characters_of(file->name), gs_contents_of(&value));
+    if (file->kind == GS_FILE_ACTION && value.length > 0) {
+        gs_schema_folder_complete(writer->before, &value);
+    }
+    int error = value.failed != 0
+                    ? value.failed
+                    : gs_schema_folder_add(present, file->kind, gs_characters_of(file->name), gs_contents_of(&value));
     gs_buffer_close(&value);
     return error;
 }
@@ -105,7 +113,13 @@ static int write_action(struct writer *writer, const struct gs_schema_file *file
     struct gs_buffer rest = {0};
     gs_buffer_append(&rest, file->definition.bytes, file->definition.length);
     int error = rest.failed != 0 ? rest.failed : write_sources(writer, file, &rest);
-    error = error != 0 ? error : write_json(writer, path, present, gs_contents_of(&rest));
+    const bool differs = !gs_schema_text_equal(present, gs_contents_of(&rest));
+    if (writer->before->has_one_key_form) { /* Only an exception needs the member. */
+        const bool is_declared = gs_map_get(file->definition, GS_ONE_KEY_FORM).length > 0;
+        gs_items_set(&rest, gs_characters_of(GS_ONE_KEY_FORM), gs_characters_of(is_declared ? "" : "\xc2"));
+    }
+    error = error != 0 ? error : rest.failed;
+    error = error != 0 || !differs ? error : write_json(writer, path, (struct gs_slice){0}, gs_contents_of(&rest));
     gs_buffer_close(&rest);
     return error;
 }
@@ -142,7 +156,7 @@ static int write_definition(struct writer *writer, const struct gs_schema_file *
     char path[PATH_MAX];
     int error = gs_schema_folder_path(writer->directory, file->kind, gs_characters_of(file->name), ".json", path,
                                       writer->problem);
-    error = error != 0 ? error : read_present(path, file, &present);
+    error = error != 0 ? error : read_present(writer, path, file, &present);
     if (error == 0) {
         error =
             (file->kind == GS_FILE_TYPE ? write_type : write_action)(writer, file, path, present.files[0].definition);
@@ -231,6 +245,21 @@ static int list_unused_tables(const char *directory, const struct gs_schema_fold
     return error;
 }
 
+/* A new directory gets the declaration for all actions if a stored one has it, so that later actions get it too. */
+static int share_key_form(struct writer *writer, const struct gs_schema_folder *stored) {
+    char path[PATH_MAX];
+    bool is_declared = false;
+    for (uint32_t i = 0; i < stored->count; i++) {
+        is_declared |= stored->files[i].kind == GS_FILE_ACTION &&
+                       gs_map_get(stored->files[i].definition, GS_ONE_KEY_FORM).length > 0;
+    }
+    (void)snprintf(path, sizeof path, "%s/actions", writer->directory);
+    const struct gs_slice text = gs_characters_of("{\"" GS_ONE_KEY_FORM "\": true}\n");
+    return is_declared && access(path, F_OK) != 0
+               ? update_file(writer, GS_FILE_ACTION, gs_characters_of(GS_ALL_ACTIONS_NAME), ".json", &text)
+               : 0;
+}
+
 int gs_schema_export(const char *directory, const struct gs_schema_folder *stored, bool splits_checks,
                      uint32_t *ret_written, struct gs_problem *problem) {
     uint32_t written = 0;
@@ -239,6 +268,7 @@ int gs_schema_export(const char *directory, const struct gs_schema_folder *store
         error = compare_libraries(stored, i, problem);
     }
     error = error != 0 ? error : make_directory(directory, problem);
+    error = error != 0 ? error : share_key_form(&(struct writer){.directory = directory, .problem = problem}, stored);
     struct gs_schema_folder before = {.shards = stored, .shard_count = 1};
     (void)gs_schema_folder_scan(directory, &before, NULL);
     for (uint32_t i = 0; i < stored->table_count && error == 0; i++) {
@@ -247,7 +277,8 @@ int gs_schema_export(const char *directory, const struct gs_schema_folder *store
         written += writer.has_written ? 1 : 0;
     }
     for (uint32_t i = 0; i < stored->count && error == 0; i++) {
-        struct writer writer = {.directory = directory, .problem = problem, .splits_checks = splits_checks};
+        struct writer writer = {
+            .directory = directory, .problem = problem, .before = &before, .splits_checks = splits_checks};
         error = write_definition(&writer, &stored->files[i]);
         written += writer.has_written && !is_same_type(&before, &stored->files[i]) ? 1 : 0;
     }

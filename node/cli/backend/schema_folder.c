@@ -7,6 +7,7 @@
 #include "node/cli/backend/schema_text.h"
 #include "node/cli/backend/schema_walk.h"
 #include "node/cli/files.h"
+#include "node/model/action.h"
 #include "node/model/revision.h"
 #include "node/script/action.h"
 #include "node/script/requires.h"
@@ -448,11 +449,44 @@ static int read_type(struct reader *reader, const struct entry *entry, const cha
                : add_source(reader, lua, definition, gs_characters_of("check"));
 }
 
+/* An invalid file fails the whole directory, because it concerns every action. */
+static int read_shared_members(struct reader *reader, struct gs_problem *problem) {
+    const struct gs_slice name = gs_characters_of(GS_ALL_ACTIONS_NAME);
+    const struct entry *entry = find_entry(&reader->listings[GS_FILE_ACTION], name);
+    struct gs_buffer members = {0};
+    char path[PATH_MAX];
+    if (entry == NULL || !entry->has_json) {
+        return 0;
+    }
+    int error = gs_schema_folder_path(reader->directory, GS_FILE_ACTION, name, ".json", path, problem);
+    error = error != 0 ? error : read_object(path, "{\"" GS_ONE_KEY_FORM "\":true}", &members, problem);
+    for (struct gs_items each = gs_items_of(gs_contents_of(&members)); error == 0 && gs_items_next(&each);) {
+        reader->folder->has_one_key_form = gs_slice_is(each.value, "\xc3");
+        if (!gs_slice_is(each.name, GS_ONE_KEY_FORM) || gs_value_kind(each.value) != GS_KIND_BOOL) {
+            error = gs_problem_set(problem, GS_EINVAL, NULL,
+                                   "%s: \"%.*s\" is invalid; the file may have only \"" GS_ONE_KEY_FORM
+                                   "\", which is true or false",
+                                   path, (int)each.name.length, (const char *)each.name.bytes);
+        }
+    }
+    gs_buffer_close(&members);
+    return error == 0 || error == GS_ENOMEM ? error : GS_EINVAL;
+}
+
+void gs_schema_folder_complete(const struct gs_schema_folder *folder, struct gs_buffer *members) {
+    if (folder->has_one_key_form && gs_map_get(gs_contents_of(members), GS_ONE_KEY_FORM).length == 0) {
+        gs_items_set(members, gs_characters_of(GS_ONE_KEY_FORM), gs_characters_of("\xc3"));
+    }
+}
+
 /* `json` and `lua` are the paths of the files, or NULL for a file that does not exist. */
 static int read_action(struct reader *reader, const char *json, const char *lua, struct gs_buffer *definition) {
     struct gs_problem *problem = &reader->problem;
     if (lua == NULL) {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "%s has no source; add a .lua file of the same name", json);
+        return gs_problem_set(problem, GS_EINVAL, NULL,
+                              "%s has no source; add a .lua file of the same name, or name it " GS_ALL_ACTIONS_NAME
+                              ".json if it is for all actions",
+                              json);
     }
     int error = json == NULL ? 0 : read_object(json, "{\"players\":true}", definition, problem);
     if (error == 0 && gs_map_get(gs_contents_of(definition), "lib").length > 0) {
@@ -460,6 +494,9 @@ static int read_action(struct reader *reader, const char *json, const char *lua,
                               json);
     }
     error = error != 0 ? error : add_source(reader, lua, definition, gs_characters_of("source"));
+    if (error == 0) {
+        gs_schema_folder_complete(reader->folder, definition);
+    }
     return error != 0 ? error : add_libraries(reader, lua, definition);
 }
 
@@ -661,9 +698,13 @@ static int list_unused(const struct listing *libraries, struct gs_schema_folder 
 int gs_schema_folder_scan(const char *directory, struct gs_schema_folder *folder, struct gs_problem *problem) {
     struct reader reader = {.directory = directory, .folder = folder};
     int error = list(&reader, problem);
+    error = error != 0 ? error : read_shared_members(&reader, problem);
     for (enum gs_file_kind kind = GS_FILE_TYPE; kind <= GS_FILE_ACTION; kind++) {
         for (uint32_t i = 0; i < reader.listings[kind].count && error == 0; i++) {
             const struct entry *entry = &reader.listings[kind].entries[i];
+            if (kind == GS_FILE_ACTION && !entry->has_lua && gs_slice_is(entry->name, GS_ALL_ACTIONS_NAME)) {
+                continue;
+            }
             if (entry->has_json || kind == GS_FILE_ACTION) {
                 error = read_entry(&reader, kind, entry, folder);
             } else if (entry->name.bytes[0] != '.') {
@@ -701,7 +742,7 @@ void gs_schema_folder_close(struct gs_schema_folder *folder) {
 
 static bool is_default(struct gs_slice name, struct gs_slice value) {
     static const char packed_false[] = "\xc2";
-    return (gs_slice_is(name, "players") && gs_slice_is(value, packed_false)) ||
+    return ((gs_slice_is(name, "players") || gs_slice_is(name, GS_ONE_KEY_FORM)) && gs_slice_is(value, packed_false)) ||
            (gs_slice_is(name, "lib") && gs_items_of(value).left == 0);
 }
 

@@ -244,7 +244,8 @@ static int compile(struct gs_core *core, struct entry *entry) {
     /* The definition met the time limit when it was stored, and must not fail now on a slower machine. */
     const struct gs_script_calls *calls = core->config.scripts;
     calls->set_clock(sandbox, NULL);
-    const int error = calls->compile_action(sandbox, source, lib, &entry->action.script, NULL, &problem);
+    const int error = calls->compile_action(sandbox, source, lib, entry->action.definition.has_one_key_form,
+                                            &entry->action.script, NULL, &problem);
     gs_buffer_close(&document);
     limit_time(calls, sandbox, core->config.busy_us);
     if (error == GS_ENOMEM) {
@@ -263,7 +264,8 @@ int gs_action_try_compiling(const struct gs_script_calls *calls, const struct gs
     int error = calls->open(NULL, &sandbox);
     if (error == 0) {
         limit_time(calls, sandbox, busy_us);
-        error = calls->compile_action(sandbox, definition->source, definition->lib, &script, &location, &cause);
+        error = calls->compile_action(sandbox, definition->source, definition->lib, definition->has_one_key_form,
+                                      &script, &location, &cause);
     }
     if (error != 0 && problem != NULL) {
         *problem = cause;
@@ -275,8 +277,7 @@ int gs_action_try_compiling(const struct gs_script_calls *calls, const struct gs
 }
 
 uint32_t gs_action_feature_level(const struct gs_action_definition *definition) {
-    (void)definition;
-    return GS_FORM_BASE;
+    return definition->names_key_form ? GS_FORM_ONE_KEY_FORM : GS_FORM_BASE; /* 0.7 cannot read the member */
 }
 
 uint64_t gs_actions_precompile(struct gs_core *core, struct gs_slice name) {

@@ -65,6 +65,7 @@ enum gs_form {
     GS_FORM_KEPT_IDS = 33,      /* merges that keep entry ids, cursors and tokens: node/core/origins/merged.h */
     GS_FORM_OLDEST_PEER = 33,   /* the level of the previous release */
     GS_FORM_MAJORITIES = 34,    /* a majority agrees on the first membership: node/core/peers/joining.h */
+    GS_FORM_ONE_KEY_FORM = 34,  /* the member `oneKeyForm` of an action */
     GS_FORM_NEWEST = 34
 };
 

@@ -756,7 +756,8 @@ static int analyze(lua_State *lua) {
 
 int gs_script_lint(struct gs_scripts *scripts, struct gs_lint *lint, struct gs_arena *arena) {
     struct gs_script *script = NULL;
-    int error = lint->is_action ? gs_script_compile_action(scripts, lint->source, lint->libraries, &script, NULL, NULL)
+    int error = lint->is_action ? gs_script_compile_action(scripts, lint->source, lint->libraries,
+                                                           lint->has_one_key_form, &script, NULL, NULL)
                                 : gs_script_compile(scripts, lint->source, &script, NULL);
     if (error != 0) {
         return error == GS_ENOMEM ? error : 0;

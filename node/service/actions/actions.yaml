@@ -161,6 +161,11 @@ ActionDefinition:
         How `pairs`, `next`, `table.copy` and `ctx.entries` present a map's key such as `"7"`. Loops visit integers in
         numeric order, but `ctx.entries` keeps the order of texts. The default is a string, with a warning. A map whose schema declares
         integer keys always has them.
+    oneKeyForm:
+      type: boolean
+      description: >-
+        If `true`, 7 and `"7"` are one key in every table of the action and its libraries. Declare it for all new actions.
+        All regions must run release 0.8 or later.
     redraw:
       type: boolean
       description: >-

@@ -18,8 +18,7 @@ enum { BODY_DEPTH_MAX = GS_VALUE_DEPTH_MAX };
 struct definitions {
     struct gs_slice sent;   /* the body of a PUT */
     struct gs_slice stored; /* empty if there is none */
-    uint32_t feature_level; /* of `sent` */
-    const char *old_region; /* one that lacks it, or empty */
+    const char *old_region; /* one that lacks the feature level of `sent`, or empty */
 };
 
 static int take_stored(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -44,7 +43,6 @@ static int await_stored(struct gs_request *request, struct gs_slice sent, uint32
         return gs_fault_set(fault, GS_ENOMEM);
     }
     definitions->sent = sent;
-    definitions->feature_level = feature_level;
     command->request.backend =
         (struct gs_backend_request){.query = GS_BACKEND_ACTION, .name = name, .feature_level = feature_level};
     gs_step_push(request, next);
@@ -52,7 +50,6 @@ static int await_stored(struct gs_request *request, struct gs_slice sent, uint32
 }
 
 static int await_store(struct gs_request *request, struct gs_slice document, struct gs_fault *fault) {
-    const struct definitions *definitions = request->state;
     struct gs_buffer value = {0};
     gs_write_array(&value, 1);
     gs_buffer_append(&value, document.bytes, document.length);
@@ -60,8 +57,7 @@ static int await_store(struct gs_request *request, struct gs_slice document, str
                                                .id = request->target.segments[1],
                                                .event_type = GS_ACTION_TYPE,
                                                .member = GS_ACTION_MEMBER,
-                                               .value = gs_slice_make(value.bytes, value.length),
-                                               .feature_level = definitions->feature_level};
+                                               .value = gs_slice_make(value.bytes, value.length)};
     const int result = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_await_decision(request, &decision);
     gs_buffer_close(&value);
     return result;
@@ -106,9 +102,10 @@ static int replace(struct gs_request *request, struct gs_response *response, str
         return gs_problem_set(&fault->problem, GS_ETOOBIG, NULL, "there are already %d actions, which is the maximum",
                               GS_ACTIONS_MAX);
     }
-    if (changes && is_dry_run && definitions->old_region[0] != '\0') {
+    if (changes && definitions->old_region[0] != '\0') {
         return gs_problem_set(&fault->problem, GS_EOLDREGION, NULL,
-                              "region %s runs a version that does not support this action", definitions->old_region);
+                              "region %s does not support " GS_ONE_KEY_FORM ": upgrade or retire that region",
+                              definitions->old_region);
     }
     response->status = 200;
     gs_json_object(&response->body, NULL);

@@ -7,8 +7,8 @@ export type Access = { read?: AccessRules; write?: { [key: string]: AccessWrite 
 export type AccessRules = string[];
 export type AccessWrite = { who: AccessRules; ops: string[] };
 export type ActionDefinition = { source: string; players?: boolean; storedIn?: number; keys?: "integer" | "string";
-    redraw?: boolean; args?: { [key: string]: ActionValue }; result?: { [key: string]: ActionValue }; lib?: {
-    [key: string]: string } };
+    oneKeyForm?: boolean; redraw?: boolean; args?: { [key: string]: ActionValue }; result?: { [key: string]: ActionValue
+    }; lib?: { [key: string]: string } };
 export type ActionError = { time: Time; code: string; detail: string; aggregate?: string; actor: string; player: string
     | null; args: { [key: string]: unknown } | null; requestId: string | null; timer: string | null; revision: string
     | null; traceback: string; output: string };
