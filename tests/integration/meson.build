@@ -253,6 +253,7 @@ if get_option('b_sanitize') == 'none'
     ['alerts_of_troubles', files('monitoring/test_alerts.py'), [], 400],
     ['released', files('compatibility/test_released.py'), [], 300],
     ['restorations', files('compatibility/test_restorations.py'), ['Archived'], 300],
+    ['direct_upgrade', files('compatibility/test_direct_upgrade.py'), [], 300],
     ['packed_events_upgraded', files('compatibility/test_packed_events.py'), ['UpgradedDatabase', 'PackedByRelease'], 300],
     ['publication', files('compatibility/test_publication.py'), [], 400],
     ['wan', files('replication/test_wan.py'), [wan_router], 300],

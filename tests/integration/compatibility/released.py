@@ -69,6 +69,7 @@ class Released(Cluster):
     def set_time(self, seconds):
         """Nodes that start from now on have a clock that shows this time at present."""
         self.clock_offset = int(seconds - time.time())
+        self.write(self.token_file, token(exp=int(seconds) + 3600) + "\n")
 
 
 def ask(node, path):

@@ -191,19 +191,6 @@ class ReleasedData(unittest.TestCase):
                         done = cluster.run("backup", *options, node.directory + "/backup", **node.environment())
                         self.assertEqual(done.returncode, 0, (release, done))
 
-    def test_schema_warns_of_regions_that_are_not_upgraded(self):
-        with Postgres() as server, Released(PROGRAM, server, "4ab509e", start=False, GS_START_WAIT="100") as cluster:
-            def warnings():
-                answer = cluster["eu-west"].call("PUT", "/schema/t", {"fields": {"/n": {"type": "counter", "max": 5}}})
-                self.assertEqual(answer.status, 200, answer)
-                return [(warning["code"], warning["region"]) for warning in answer.json.get("warnings", [])]
-
-            cluster["eu-west"].start()
-            self.assertEqual(warnings(), [("region_too_old", "us-east")])
-            cluster["us-east"].start()
-            wait_for("us-east has declared its version", lambda: cluster["eu-west"].peer("us-east")["version"])
-            self.assertEqual(warnings(), [])
-
 
 if __name__ == "__main__":
     unittest.main()
