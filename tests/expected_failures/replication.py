@@ -32,3 +32,10 @@ def backdated_event_escapes_validation(programs: Programs) -> None:
     wrong=["verdict: event 761d:10, which breaks a rule of aggregate 2, has 0 verdicts"], runs_programs=True)
 def snapshot_hides_violation(programs: Programs) -> None:
     expect_pass(programs, 2463, "none", "--verdicts", "--nodes", "3")
+
+
+@expected_failure(
+    "Regions with empty stores that are a majority, and reach no other region, begin a second cluster.",
+    wrong=["one-launch: a majority has begun a second cluster"], runs_programs=True)
+def empty_majority_begins_anew(programs: Programs) -> None:
+    expect_pass(programs, 68, "shipped,staged", "--homes", "--nodes", "3")

@@ -1,5 +1,6 @@
 #include "tests/simulation/dials.h"
 
+#include "node/core/peers/members.h"
 #include "tests/simulation/standbys.h"
 
 #include <string.h>
@@ -15,7 +16,9 @@ static bool is_linked(struct sim_world *world, uint32_t a, uint32_t b) {
 static uint32_t count_unreachable(struct sim_world *world, const struct sim_node *node) {
     uint32_t count = world->plan.has_closed_address ? 1 : 0;
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
-        if (!node->knows[i] || is_linked(world, node->index, i)) {
+        /* The transport reports the end of a link before it dials again. */
+        if (!node->knows[i] || is_linked(world, node->index, i) ||
+            (world->nodes[i].core == NULL && gs_members_link(node->core, &world->nodes[i].keys.public_key) != NULL)) {
             continue;
         }
         if (world->nodes[i].core != NULL) {

@@ -80,6 +80,7 @@ static void wipe(struct sim_world *world, struct sim_node *node) {
         sim_witness_move(node); /* the one with the lost disk is as it was left: it has not heard of what comes now */
     }
     node->goes_on = false;
+    world->has_lost_disk = true;
     sim_tell(world, node->index, "loses its disk");
     sim_disk_clear(&node->disk);
     sim_node_disk_changed(node);

@@ -62,6 +62,7 @@ const struct sim_floor sim_floors[SIM_CHECKS] = {
     [SIM_CHECK_UNDONE] = {"undone", .percent = {[KIND_VERDICTS] = 60}},
     [SIM_CHECK_RESTORED] = {"restored", .percent = {[KIND_VERDICTS] = 60}},
     [SIM_CHECK_DRAWN] = {"drawn", .percent = {[KIND_GRANTS] = 90}},
+    [SIM_CHECK_ONE_LAUNCH] = {"one-launch", .percent = {[KIND_GRANTS] = 5}},
     [SIM_CHECK_LOCAL_PLAY] = {"local-play", .percent = {[KIND_GRANTS] = 80}},
     [SIM_CHECK_UNDISTURBED] = {"undisturbed", .percent = {[KIND_CHAINS] = 90}},
     [SIM_CHECK_CAUGHT_UP] = {"caught-up", .percent = {[KIND_CHAINS] = 90}},

@@ -11,9 +11,10 @@
  *   seen      so can each read and each guard that failed, at which the thing held what they said
  *
  * Left out of `seen` is who may have seen a write that was lost afterwards, and what an overruled incarnation said;
- * of `line`, what a region wrote before the type had homes for it, if it lost a disk, was cloned or was retired: the
- * life that wrote it has then taken no part in the agreement. Where all disks were lost and a backup has come back, two
- * clusters were joined: the order of what they wrote is not judged, but that of all calls after the faults is. */
+ * of `line`, what a region wrote before the type had homes for it, if it lost a disk, was cloned, was retired or joined
+ * late: the life that wrote it has then taken no part in the agreement. Where all disks were lost and a backup has come
+ * back, two clusters were joined: the order of what they wrote is not judged, but that of all calls after the faults
+ * is. */
 #include "node/core/home/home.h"
 #include "tests/simulation/homes.h"
 
@@ -97,10 +98,17 @@ static bool is_in_line(const struct reading *reading, const struct sim_home_call
             !sim_is_cloned(reading->world, made->node));
 }
 
+static bool is_before_joining(const struct reading *reading, const struct sim_home_call *made) {
+    return made->kind == SIM_HOME_EARLY && (reading->world->latecomers >> made->node & 1) != 0;
+}
+
 static const char *why_unordered(const struct reading *reading, const struct sim_home_call *one,
                                  const struct sim_home_call *other) {
     if (!is_in_line(reading, one) || !is_in_line(reading, other)) {
         return "written before homes, by a region that then lost a disk, was cloned or was retired";
+    }
+    if (is_before_joining(reading, one) || is_before_joining(reading, other)) {
+        return "written before homes, by a region that a majority had launched without";
     }
     return has_place(reading, one) || has_place(reading, other) ? NULL : joined;
 }

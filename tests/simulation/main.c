@@ -252,7 +252,8 @@ static uint32_t offered_options(enum sim_kind kind) {
     if (kind == KIND_FORKS || kind == KIND_CHAINS || kind == KIND_SUSPENSIONS) {
         return SIM_OPTIONS_PASSIVE;
     }
-    return SIM_OPTIONS_PASSIVE | SIM_OPTION_DRAINS | (kind == KIND_FOUND ? 0 : SIM_OPTION_STANDBYS);
+    return SIM_OPTIONS_PASSIVE | SIM_OPTION_DRAINS | (kind == KIND_FOUND ? 0 : SIM_OPTION_STANDBYS) |
+           (kind == KIND_GRANTS || kind == KIND_HOMES ? SIM_OPTION_STAGED : 0);
 }
 
 static struct sim_plan draw_plan(uint64_t seed, const struct options *options) {

@@ -2,7 +2,7 @@
 tally = files('floors.c', 'tally.c')
 simulation = static_library('simulation', files(
   'apart.c', 'byzantine.c', 'catch_up.c', 'chain.c', 'chain_players.c', 'chain_trust.c', 'checks.c', 'clients.c', 'clocks.c', 'clones.c', 'closings.c', 'cold.c', 'decisions.c', 'dials.c', 'disk.c', 'drains.c', 'events.c', 'faults.c', 'forker.c', 'forms.c', 'grants.c', 'homes.c', 'homes_model.c', 'keeps.c', 'kill_points.c',
-  'items.c', 'losses.c', 'members.c', 'network.c', 'operator.c', 'options.c', 'refusals.c', 'stored_in.c',
+  'items.c', 'launches.c', 'losses.c', 'members.c', 'network.c', 'operator.c', 'options.c', 'refusals.c', 'stored_in.c',
   'nodes.c', 'once.c', 'requests.c', 'rewinds.c', 'rights.c', 'rows.c', 'rules.c', 'snapshot.c', 'standbys.c', 'story.c', 'truncation.c', 'verify.c', 'versions.c', 'volatiles.c', 'witness.c', 'world.c', '../../node/store/log/base.c',
   '../../node/store/log/truncate.c',
   'log_reader.c', 'verdicts.c', 'verdicts_model.c', '../../node/store/index/version_list.c',

@@ -21,6 +21,7 @@ enum sim_option {
     SIM_OPTION_DRAINS = 1 << 9,   /* an operator drains and recalls regions (drains.h) */
     SIM_OPTION_SHARING = 1 << 10, /* remote batches share commits, as with PostgreSQL; never drawn */
     SIM_OPTION_STRICT = 1 << 11,  /* never drawn: the run tolerates no expected failure */
+    SIM_OPTION_STAGED = 1 << 12,  /* one region is isolated from the start, as in a staged launch (launches.c) */
     /* The options that suit a test with its own faults and operator. */
     SIM_OPTIONS_PASSIVE = SIM_OPTIONS_SHIPPED | SIM_OPTION_COLD | SIM_OPTION_CLOSED
 };

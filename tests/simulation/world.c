@@ -242,6 +242,7 @@ static void dispatch(struct sim_world *world, struct sim_event *event) {
         sim_forker_act(world);
         break;
     case SIM_RELINK:
+        sim_launch_look(world);
         sim_relink(world);
         sim_check_steady(world);
         sim_clock_look(world);
@@ -512,10 +513,11 @@ bool sim_world_run(struct sim_world *world, const struct sim_plan *plan) {
         sim_check_repair(world);
     }
     sim_operator_count_world(world);
-    return !world->failed;
+    return !world->failed || world->is_abandoned;
 }
 
 void sim_world_close(struct sim_world *world) {
+    gs_vector_close(&world->launched);
     sim_byzantine_close(world);
     sim_forker_close(world);
     for (uint32_t i = 0; i < world->plan.nodes; i++) {

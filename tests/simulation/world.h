@@ -52,6 +52,7 @@ struct sim_plan {
     uint32_t fault_every_ms; /* mean time between faults, 0: none */
     bool crashes, partitions, one_way, failed_commits, wiped_disks, restored_disks, lying_disks, clock_steps;
     uint32_t options;               /* the set of options that were added to the plan: options.h */
+    bool is_staged;                 /* the last node is isolated from the start (launches.c) */
     bool is_newest;                 /* nodes have the newest version, unless the run is `mixed` */
     bool dials, has_closed_address; /* see dials.h */
     bool catches_up;                /* see catch_up.h */
@@ -353,7 +354,11 @@ struct sim_world {
     uint64_t ahead;                     /* batches that were signed far ahead of their time, … */
     gs_origin strange[SIM_STRANGE_MAX]; /* … and whose they were, or of whom the clock was wrong then */
     uint32_t strange_count;
-    uint64_t cuts;                              /* logs that were cut after a decision */
+    uint64_t cuts;             /* logs that were cut after a decision */
+    struct gs_vector launched; /* the origins of the nodes that have agreed on their members */
+    uint64_t latecomers;       /* a bit for each node that was left out of such an agreement */
+    bool has_lost_disk;
+    bool is_abandoned;                          /* an expected failure has ended the run, which counts as passed */
     uint64_t found;                             /* disks that were lost and came back */
     uint64_t volatiles;                         /* writes of volatile aggregates */
     struct sim_volatile_write *volatile_writes; /* owned: those without a response; a list */
@@ -541,6 +546,8 @@ void sim_witness_die(struct sim_world *world, struct sim_node *node, bool with_m
 /* The node's disk goes on in another machine. */
 void sim_witness_move(struct sim_node *node);
 void sim_witness_look(struct sim_world *world);
+/* Keeps the late region of a staged launch isolated, and checks `one-launch`. */
+void sim_launch_look(struct sim_world *world);
 
 /* forms.c */
 void sim_forms_start(struct sim_world *world, struct sim_node *node);

@@ -256,6 +256,23 @@ static void test_no_majority_leaves_out_a_region_that_may_have_events(void **sta
     assert_true(can_begin(fixture));
 }
 
+static void test_no_majority_includes_a_region_that_has_lost_its_events(void **state) {
+    struct core_fixture *fixture = *state;
+    core_write(fixture, "a", "[" GRANT "]");
+    fixture->config.has_numbered = gs_core_get_numbered(fixture->core, &fixture->config.numbered);
+    while (fixture->disk_count > 0) {
+        gs_buffer_close(&fixture->disk[--fixture->disk_count]);
+    }
+    core_restart(fixture);
+    for (uint32_t i = 0; i < 2; i++) {
+        core_link(fixture, i, NULL, 0);
+        core_declare(fixture, i, GS_FORM_NEWEST);
+    }
+    assert_false(can_begin(fixture));
+    fixture->core->config.has_numbered = false;
+    assert_true(can_begin(fixture));
+}
+
 /* The closing needs the absent region, so a grant would stay in its pool. */
 static void test_no_majority_begins_with_an_unclosed_origin(void **state) {
     static const uint8_t random[6] = {9};
@@ -395,6 +412,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_no_majority_leaves_out_a_region_that_may_have_events, open_fixture,
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_no_majority_begins_with_an_unclosed_origin, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_no_majority_includes_a_region_that_has_lost_its_events, open_fixture,
+                                        close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,9 +11,9 @@
  *     another key was established before its own first event.
  *
  * So every established key descends from more than half of the keys of some trust file. Two such groups have a common
- * key, unless their trust files differ. A region that has lost its store can be in both groups as two origins. To
- * narrow these two cases, there is no majority while another region is known to run, and may have events that this node
- * lacks.
+ * key, unless their trust files differ. A region that has lost its store can be in both groups, as two origins. A node
+ * cannot tell either case from a launch, so it acts on what evidence it has: there is no majority while the witness
+ * shows that its own events are missing, or while a region that has had a link may have events that it lacks.
  *
  * Closings, starts and retention still wait for a pending key. Its region may have events that this node cannot know
  * of, and a node that was restored from an old backup would otherwise close its origin without the later members. */
