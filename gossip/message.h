@@ -27,16 +27,16 @@ enum gs_message_kind {
     GS_MESSAGE_FORK_ASK = 15, /* which batch of an origin holds this event, at the receiver? */
     GS_MESSAGE_FORK_SAY = 16, /* the answer */
     GS_MESSAGE_DECISION = 17, /* a record whose batch decides about a fork */
-    GS_MESSAGE_RIGHTS = 18,   /* rights of a bounded counter are asked for; GS_FORM_ASKS (node/core/peers/forms.h) */
-    GS_MESSAGE_STORED = 19,   /* whether events are on disk, asked or answered; the same form */
-    GS_MESSAGE_VOLATILE = 20, /* states of volatile aggregates; GS_FORM_VOLATILE */
-    GS_MESSAGE_HOME = 21,     /* the home of an aggregate is asked for; GS_FORM_HOMES */
-    GS_MESSAGE_HEAD = 22,     /* how far an aggregate's home has written, asked or answered; the same form */
+    GS_MESSAGE_RIGHTS = 18,   /* rights of a bounded counter are asked for */
+    GS_MESSAGE_STORED = 19,   /* whether events are on disk, asked or answered */
+    GS_MESSAGE_VOLATILE = 20, /* states of volatile aggregates */
+    GS_MESSAGE_HOME = 21,     /* the home of an aggregate is asked for */
+    GS_MESSAGE_HEAD = 22,     /* how far an aggregate's home has written, asked or answered */
     GS_MESSAGE_OWNED = 23,    /* a type has homes */
-    GS_MESSAGE_PACKET = 24,   /* messages that travel through other regions; GS_FORM_RELAYS */
-    GS_MESSAGE_LEASE = 25,    /* a lease, requested or granted; GS_FORM_SUSPENSIONS */
-    GS_MESSAGE_DISMISSAL = 26, /* the receiver's key has ended; GS_FORM_RELAYS */
-    GS_MESSAGE_LOST = 27,      /* the lists of writes that suspensions have lost; GS_FORM_LOST_COPIES */
+    GS_MESSAGE_PACKET = 24,   /* messages that travel through other regions */
+    GS_MESSAGE_LEASE = 25,    /* a lease, requested or granted */
+    GS_MESSAGE_DISMISSAL = 26, /* the receiver's key has ended */
+    GS_MESSAGE_LOST = 27,      /* the lists of writes that suspensions have lost */
     GS_MESSAGE_LEVELS = 28,    /* the feature levels of the sender, and of the oldest peer that it admits */
     GS_MESSAGE_NEWEST = GS_MESSAGE_LEVELS
 };

@@ -15,17 +15,25 @@ from support.releases import PREVIOUS, RELEASES, ROOT, VERSION, parse_version
 
 PROGRAM, BUILD = (Path(sys.argv.pop(1)).resolve() for _ in range(2))
 CURRENT = Version(ROOT, BUILD, PROGRAM, is_checked=True)
+LEVELS = (ROOT / "node/core/peers/forms.h").read_text(encoding="utf-8")
+OLDEST_LEVEL = int(re.search(r"GS_FORM_OLDEST_PEER = (\d+)", LEVELS)[1])
 
 
 def of_part(part, lines):
     return {line for line in lines if line.startswith(part + ": ")}
 
 
+def is_retired_level(line):
+    """Every peer has the levels up to that of the oldest peer, so their gates and names are deleted."""
+    found = re.match(r"formats: feature level (\d+) ", line)
+    return found and int(found[1]) <= OLDEST_LEVEL
+
+
 class Interface(unittest.TestCase):
     def check(self, part):
         released = of_part(part, recorded(RELEASES))
         superseded = of_part(part, (HERE / "superseded.txt").read_text(encoding="utf-8").splitlines())
-        missing = released - lines_of(part, CURRENT)
+        missing = {line for line in released - lines_of(part, CURRENT) if not is_retired_level(line)}
         self.assertTrue(released)
         if missing - superseded:
             self.fail("released, but changed or removed:\n" + "\n".join(sorted(missing - superseded)))
@@ -75,11 +83,9 @@ class Number(unittest.TestCase):
                                f"set a new minor version with deploy/version.py, because of {added}")
 
     def test_the_oldest_peer_is_the_previous_release(self):
-        header = (ROOT / "node/core/peers/forms.h").read_text(encoding="utf-8")
         earlier = recorded(RELEASES[:RELEASES.index(PREVIOUS) + 1])
-        newest = max(map(int, re.findall(r"feature level (\d+)", "\n".join(earlier))))
-        self.assertRegex(header, rf"GS_FORM_OLDEST_PEER = {newest}\b")
-        self.assertIn(f'GS_OLDEST_PEER_NAME "{PREVIOUS.version.rsplit(".", 1)[0]}"', header)
+        self.assertEqual(OLDEST_LEVEL, max(map(int, re.findall(r"feature level (\d+)", "\n".join(earlier)))))
+        self.assertIn(f'GS_OLDEST_PEER_NAME "{PREVIOUS.version.rsplit(".", 1)[0]}"', LEVELS)
 
     def test_changelog_lists_each_version(self):
         """Every version but the current one must be recorded as a release."""

@@ -75,18 +75,9 @@ static struct declared find_declared(const struct gs_core *core, const gs_public
     return declared;
 }
 
-static uint32_t find_level(const struct gs_core *core, const gs_public_key *key) {
-    const uint32_t declared = find_declared(core, key, false).reads;
-    return declared > GS_FORM_OLDEST_PEER ? declared : GS_FORM_OLDEST_PEER;
-}
-
-bool gs_forms_may_send(const struct gs_core *core, const gs_public_key *to, uint32_t form) {
-    return form <= find_level(core, to);
-}
-
 static bool lacks(const struct gs_core *core, const struct gs_trust_entry *trusted, uint32_t form) {
-    return form > GS_FORM_OLDEST_PEER && gs_stable_counts(core, trusted) && find_level(core, &trusted->key) < form &&
-           gs_joining_has_written(core, &trusted->key);
+    return form > GS_FORM_OLDEST_PEER && gs_stable_counts(core, trusted) &&
+           find_declared(core, &trusted->key, false).reads < form && gs_joining_has_written(core, &trusted->key);
 }
 
 const char *gs_forms_who_lacks(const struct gs_core *core, uint32_t form) {
