@@ -992,7 +992,7 @@ static void test_no_deletion_is_stamped_before_the_expiry(void **state) {
 static void test_a_checkpoint_forgets_no_postponement(void **state) {
     (void)state;
     style = DIRECT;
-    assert_true(run_postponing_world(sim_sessions_open(7179, 2, false)) > 0);
+    assert_true(run_postponing_world(sim_sessions_open(7099, 2, false)) > 0);
 }
 
 #define WARM_AND_COLD(test)                                        \

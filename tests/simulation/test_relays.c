@@ -190,7 +190,7 @@ static void test_a_request_may_overtake_the_transfer(void **state) {
 /* The stalled link delivers a request after a relayed copy was fulfilled, and the home has returned. */
 static void test_a_stalled_request_moves_no_home(void **state) {
     enum { STALL_MS = 3000 };
-    struct sim_world *world = open_world(1, 3);
+    struct sim_world *world = open_world(2, 3);
     (void)state;
     write_at(world, 2);
     sim_run(world, REST_MS);
