@@ -124,6 +124,7 @@ local FORMS = {
   "if has_border(T) then table.insert(T, V) end", "if has_border(T) then table.insert(T, 1, V) end",
   "if has_border(T) and T[1] then say(table.remove(T, 1)) end", "if has_border(T) then table.sort(T) end",
   "if has_border(T) then say(table.concat(T, '+')) end", "t = list(t)", "held = held + 0 * #T",
+  "if #T > 99 then held = 0 end",
 }
 local KEYS = {"1", "'1'", "2", "'2'", "3", "'3'", "7", "'7'", "7.0", "0", "'0'", "-25", "'-25'", "'07'", "'name'"}
 local KINDS = {
