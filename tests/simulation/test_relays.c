@@ -189,17 +189,19 @@ static void test_a_request_may_overtake_the_transfer(void **state) {
 
 /* The stalled link delivers a request after a relayed copy was fulfilled, and the home has returned. */
 static void test_a_stalled_request_moves_no_home(void **state) {
-    enum { STALL_MS = 3000 };
-    struct sim_world *world = open_world(2, 3);
+    enum { STALL_MS = 3000, SEEDS = 4 };
     (void)state;
-    write_at(world, 2);
-    sim_run(world, REST_MS);
-    world->links[0][2].slow_ms = STALL_MS;
-    assert_in_range(write_at(world, 0), 0, 1000);
-    finish(world, begin(world, 0, SIM_HOME_MOVE, 2), SIM_HOME_WRITTEN);
-    sim_run(world, 2 * (uint64_t)STALL_MS);
-    assert_in_range(write_at(world, 2), 1, 2);
-    close_world(world);
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        struct sim_world *world = open_world(seed, 3);
+        write_at(world, 2);
+        sim_run(world, REST_MS);
+        world->links[0][2].slow_ms = STALL_MS;
+        assert_in_range(write_at(world, 0), 0, 1000);
+        finish(world, begin(world, 0, SIM_HOME_MOVE, 2), SIM_HOME_WRITTEN);
+        sim_run(world, 2 * (uint64_t)STALL_MS);
+        assert_in_range(write_at(world, 2), 1, 2);
+        close_world(world);
+    }
 }
 
 /* A client in each region writes one or two things without a pause. */

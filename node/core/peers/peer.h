@@ -73,7 +73,8 @@ struct gs_peer_state {
     struct {
         gs_origin origin;
         uint64_t seq;
-    } stored; /* the last event that the peer has confirmed as stored */
+    } stored,      /* the last event that the peer has confirmed as stored */
+        delivered; /* the last event of the peer's latest origin that has arrived on this link */
     struct {
         gs_origin origin;
         uint64_t seq; /* the last event for which the peer awaits a storage confirmation; 0: none */

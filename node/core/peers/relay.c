@@ -85,9 +85,14 @@ struct gs_peer_state *gs_relay_find(const struct gs_core *core, gs_peer id) {
     return NULL;
 }
 
-/* On a link, a request does not overtake the sender's pushes. */
+/* On a link, a request does not overtake the sender's pushes. `known` also has what this node has sent to the peer, and
+ * that can be the peer's own later events, which came through other regions while the link was stalled. */
 uint64_t gs_relay_sent_after(const struct gs_peer_state *peer, const gs_origin *origin) {
-    return peer->is_relayed ? ((const struct gs_contact *)peer)->seq : gs_vector_seq(&peer->known, origin);
+    const uint64_t told = gs_vector_seq(&peer->told, origin);
+    if (peer->is_relayed) {
+        return ((const struct gs_contact *)peer)->seq;
+    }
+    return gs_origin_equal(&peer->delivered.origin, origin) && peer->delivered.seq > told ? peer->delivered.seq : told;
 }
 
 int gs_contact_post(struct gs_core *core, struct gs_contact *contact, struct gs_packet *packet,

@@ -302,6 +302,17 @@ static int note_sender(struct gs_peer_state *peer, const struct gs_batch_head *h
     return gs_vector_seq(&peer->known, &has.origin) < has.seq ? gs_vector_set(&peer->known, &has) : 0;
 }
 
+static void note_delivery(const struct gs_core *core, struct gs_peer_state *peer, const struct gs_batch_head *head) {
+    const struct gs_origin_state *origin = gs_registry_find(core, &head->origin);
+    const bool is_repeated =
+        gs_origin_equal(&peer->delivered.origin, &head->origin) && gs_batch_last_seq(head) <= peer->delivered.seq;
+    if (origin != NULL && origin->is_latest && memcmp(&origin->key, &peer->key, sizeof peer->key) == 0 &&
+        !is_repeated) {
+        peer->delivered.origin = head->origin;
+        peer->delivered.seq = gs_batch_last_seq(head);
+    }
+}
+
 /* With a rate cap, what an answer has taken is paid for in time before the next question, or the next credit. */
 static void pace(struct gs_core *core, const struct gs_message *message) {
     uint64_t bytes = 0;
@@ -342,6 +353,7 @@ static int receive_batches(struct gs_core *core, struct gs_peer_state *peer, con
         error = gs_remote_record(core, peer, &arrivals[i], update);
         if (error == 0 && update->drop_count == 0) {
             error = note_sender(peer, &arrivals[i].head, &peer->traffic.events_in);
+            note_delivery(core, peer, &arrivals[i].head);
         }
     }
     free(arrivals);
