@@ -15,6 +15,9 @@ static void encode(const struct gs_message *message, struct gs_buffer *out) {
     case GS_MESSAGE_PACKED:
         FUZZ_REQUIRE(false); /* decoded as what it holds */
         break;
+    case GS_MESSAGE_LEVELS:
+        gs_message_write_levels(message->level, message->oldest_level, out);
+        break;
     case GS_MESSAGE_CREDIT:
         gs_message_write_credit(message->credit, out);
         break;

@@ -143,6 +143,9 @@ static struct gs_buffer make_message(int kind) {
     case GS_MESSAGE_PROBE_ANSWER:
         make_member_message(kind, &out);
         break;
+    case GS_MESSAGE_LEVELS:
+        gs_message_write_levels(300, 299, &out);
+        break;
     case GS_MESSAGE_CREDIT:
         gs_message_write_credit(GS_CREDIT_PARTS, &out);
         break;
@@ -297,6 +300,9 @@ static void write_again(const struct gs_message *message, struct gs_buffer *out)
         gs_message_write_lost(message->lost, out);
         return;
     case GS_MESSAGE_PACKED: /* decoded as what it holds: test_compress.c */
+        return;
+    case GS_MESSAGE_LEVELS:
+        gs_message_write_levels(message->level, message->oldest_level, out);
         return;
     case GS_MESSAGE_CREDIT:
         gs_message_write_credit(message->credit, out);
