@@ -369,7 +369,9 @@ static void explain_link(struct gs_slice peer, const char *other, struct gs_lack
         return;
     }
     struct gs_slice silent = gs_map_get(peer, "silentMs");
-    if (gs_value_kind(silent) == GS_KIND_INT) {
+    if (gs_value_kind(gs_map_get(peer, "notice")) == GS_KIND_STR && gs_value_kind(silent) != GS_KIND_INT) {
+        snprintf(lack->why, sizeof lack->why, "%s is not linked, and runs another version", other);
+    } else if (gs_value_kind(silent) == GS_KIND_INT) {
         snprintf(lack->why, sizeof lack->why, "%s is %s and has not responded for %" PRIu64 " s", other, state,
                  gs_show_number(peer, "silentMs") / 1000);
     } else {

@@ -190,7 +190,7 @@ test('simulation-tally', executable(
 test('simulation-expiry', executable(
   'test_expiry',
   files('rollbacks.c', 'sessions.c', 'test_expiry.c'),
-  link_args: ['-Wl,--wrap=gs_expiry_has_others'],
+  link_args: ['-Wl,--wrap=gs_joining_has_others'],
   link_with: simulation,
   dependencies: [core, verdicts, test_batches, cmocka],
   include_directories: root_include,

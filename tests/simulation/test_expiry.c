@@ -57,12 +57,12 @@ static enum style {
 } style;
 static const struct sim_world *running; /* for MIXED */
 
-bool __real_gs_expiry_has_others(const struct gs_core *core);
-bool __wrap_gs_expiry_has_others(const struct gs_core *core);
+bool __real_gs_joining_has_others(const struct gs_core *core);
+bool __wrap_gs_joining_has_others(const struct gs_core *core);
 
-bool __wrap_gs_expiry_has_others(const struct gs_core *core) {
+bool __wrap_gs_joining_has_others(const struct gs_core *core) {
     const bool announces = style == ANNOUNCING || (style == MIXED && core != running->nodes[A].core);
-    return announces && __real_gs_expiry_has_others(core);
+    return announces && __real_gs_joining_has_others(core);
 }
 
 static int open_warm(void **state) {

@@ -71,7 +71,8 @@ static void assert_upgrade(const struct core_fixture *fixture, const char *regio
     }
     assert_int_equal(core_stats(fixture).peers, region == NULL ? 1 : 0);
     assert_int_equal(found != NULL, region != NULL);
-    assert_true(found == NULL || (region != NULL && !found->harmless && strstr(found->remedy, region) != NULL));
+    assert_true(found == NULL || (region != NULL && !found->harmless &&
+                                  strstr(found->remedy, region) == found->remedy + strlen("upgrade ")));
 }
 
 static void test_a_link_begins_with_the_levels(void **state) {
@@ -156,6 +157,21 @@ static void test_a_ping_without_a_clock_is_rejected(void **state) {
     assert_upgrade(fixture, "region-0");
 }
 
+static void test_release_0_1_closes_the_link_before_its_first_ping(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_statement statement = {.key = fixture->authors[0].keys.public_key, .instance = {{1}}, .started_ms = 1};
+    gs_statement_sign(&statement, &fixture->config.cluster, &fixture->authors[0].keys);
+    core_state(fixture, 0, &statement);
+    reconnect(fixture);
+    assert_int_equal(fixture->update.send_count, 0); /* an unknown message would end the link */
+    assert_upgrade(fixture, "region-0");
+    core_tell_time(fixture, 0, fixture->now_ms);
+    assert_true(core_dropped(fixture, 0));
+    reconnect(fixture);
+    assert_true(has_sent(fixture, GS_MESSAGE_LEVELS));
+    assert_upgrade(fixture, NULL);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_a_link_begins_with_the_levels, open_fixture, core_teardown),
@@ -168,6 +184,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_peer_that_has_removed_the_batches_is_admitted, open_fixture,
                                         core_teardown),
         cmocka_unit_test_setup_teardown(test_a_ping_without_a_clock_is_rejected, open_fixture, core_teardown),
+        cmocka_unit_test_setup_teardown(test_release_0_1_closes_the_link_before_its_first_ping, open_fixture,
+                                        core_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

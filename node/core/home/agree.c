@@ -245,3 +245,17 @@ int gs_homes_admit(struct gs_slice type, bool at_home, struct gs_problem *proble
     }
     return 0;
 }
+
+int gs_homes_admit_call(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem) {
+    struct gs_keeper keeper;
+    for (uint32_t i = 0; i < write->change_count; i++) {
+        const struct gs_slice type = write->changes[i].aggregate_type;
+        const struct gs_home_type *home = gs_home_type_find(core, type);
+        if (home != NULL && home->wanted && gs_home_step_of(core, type) < GS_HOME_STOPS &&
+            gs_joining_has_others(core) && !gs_keepers_can_begin(core, &keeper)) {
+            return gs_problem_set(problem, GS_EHOME, "", "the type %.*s has no homes yet: %s", (int)type.length,
+                                  (const char *)type.bytes, keeper.why);
+        }
+    }
+    return 0;
+}

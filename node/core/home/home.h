@@ -139,6 +139,9 @@ uint32_t gs_homes_missing(const struct gs_core *core, struct gs_slice type, uint
 /* If `at_home` is true, checks that the type's schema may set "writes":"home". Returns 0, or GS_EINVAL with a
  * `problem` if the type's name is too long. */
 int gs_homes_admit(struct gs_slice type, bool at_home, struct gs_problem *problem);
+/* Returns GS_EHOME with a `problem` if an action's write relies on homes that several running regions cannot have until
+ * another one starts (gs_keepers_can_begin). Each of them would otherwise pay the same reward. */
+int gs_homes_admit_call(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem);
 /* True if the writes of some type need homes. If a switch to homes has stopped a type's writes, sets `*ret_awaited` to
  * a region for which it is waiting, as gs_homes_missing does. */
 bool gs_homes_are_needed(const struct gs_core *core, const char **ret_awaited);

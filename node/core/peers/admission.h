@@ -23,6 +23,7 @@ struct gs_update;
 struct gs_admission {
     uint32_t level, oldest; /* as the peer has announced them; 0: it has not */
     bool may_be_upgraded;   /* a declaration that this node has not applied may replace an outdated one */
+    bool has_stated;        /* the peer has sent the statement of an instance */
     bool is_searching;      /* this node has requested the peer's batches, to look for such a declaration */
 };
 

@@ -48,6 +48,15 @@ static bool is_unseen(const struct gs_core *core, const struct gs_trust_entry *t
     return gs_stable_counts(core, trusted) && !gs_joining_has_written(core, &trusted->key);
 }
 
+bool gs_joining_has_others(const struct gs_core *core) {
+    bool has_others = false;
+    for (uint32_t i = 0; i < core->config.trust->count && !has_others; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        has_others = gs_stable_counts(core, trusted) && gs_joining_has_written(core, &trusted->key);
+    }
+    return has_others;
+}
+
 const char *gs_joining_find_awaited(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         if (is_unseen(core, &core->config.trust->entries[i])) {

@@ -37,6 +37,8 @@ bool gs_joining_is_pending(const struct gs_core *core, const gs_public_key *key)
 bool gs_joining_counts(const struct gs_core *core, const struct gs_trust_entry *trusted);
 /* Returns the region of a member that has written no event and is not pending, or NULL. */
 const char *gs_joining_find_awaited(const struct gs_core *core);
+/* True if another member has written an event. */
+bool gs_joining_has_others(const struct gs_core *core);
 /* True if this node and the members that have written events may agree on the first membership without the others. */
 bool gs_joining_has_majority(const struct gs_core *core);
 /* True if a member without events has just connected, and completes a majority or adds to it. */

@@ -46,6 +46,11 @@ int gs_links_up(struct gs_core *core, const struct gs_core_event *event, struct 
     if (length > 0) {
         memcpy(peer->address, event->peer.address.bytes, length);
     }
+    const struct gs_member_entry *member = gs_members_find(core, &peer->key);
+    if (member != NULL && member->is_first_release) { /* that release closes a link at the first unknown message */
+        peer->clock.untold = true;
+        return 0;
+    }
     int error = gs_admission_announce(core, peer, update);
     error = error != 0 ? error : gs_homes_tell(core, peer, update);
     error = error != 0 ? error : gs_dismissal_tell(core, peer, update);
@@ -95,6 +100,13 @@ static struct gs_peer_state *find_rejected(struct gs_core *core, gs_peer id) {
 
 void gs_links_down(struct gs_core *core, gs_peer id, bool replaced) {
     struct gs_peer_state *rejected = find_rejected(core, id);
+    const struct gs_peer_state *peer = gs_peer_find(core, id);
+    struct gs_member_entry *member = peer != NULL ? gs_members_find(core, &peer->key) : NULL;
+    /* Every release after 0.1 sends a ping before its statement. */
+    if (member != NULL && core->config.version != NULL && peer->admission.level == 0 && peer->admission.has_stated &&
+        peer->clock.count == 0 && !replaced) {
+        member->is_first_release = true;
+    }
     gs_instances_link_down(core, id, replaced);
     remove_admitted(core, id);
     if (rejected != NULL) {
@@ -111,7 +123,15 @@ int gs_links_hear(struct gs_core *core, struct gs_peer_state *peer, const struct
         peer->admission.oldest = message->oldest_level;
         return 0;
     }
+    struct gs_member_entry *member = gs_members_find(core, &peer->key);
+    const bool was_unstamped = peer->clock.untold;
     gs_clocks_hear(core, peer, message->time_ms);
+    if (member != NULL) {
+        member->is_first_release = peer->clock.untold;
+    }
+    if (was_unstamped && !peer->clock.untold) { /* the upgraded peer needs a link with a greeting */
+        return gs_update_drop(update, peer->id);
+    }
     gs_message_write_ping(true, message->time_ms, &pong);
     return gs_update_send(update, peer->id, &pong);
 }

@@ -383,6 +383,7 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
     case GS_MESSAGE_PING:
         return receive_heartbeat(core, peer, message, update);
     case GS_MESSAGE_STATEMENT:
+        peer->admission.has_stated = true;
         return gs_instances_statement(core, peer, &message->statement, update);
     case GS_MESSAGE_FORK:
         return gs_forks_message(core, peer, message, update);

@@ -332,25 +332,51 @@ static void add_version(struct list *list, const struct gs_trust_entry *peer) {
     if (rejected == NULL) {
         REMEDY(trouble, "upgrade the regions in the order described in docs/upgrading.md");
     } else {
-        REMEDY(trouble, "upgrade %s, because only consecutive releases replicate; see docs/upgrading.md",
-               rejected->admission.oldest > list->core->config.reads ? list->core->origins.self->region : peer->region);
+        const char *own = list->core->origins.self->region;
+        const bool is_behind = rejected->admission.oldest > list->core->config.reads;
+        REMEDY(trouble,
+               "upgrade %s to the version of %s, because only consecutive releases replicate; see docs/upgrading.md",
+               is_behind ? own : peer->region, is_behind ? peer->region : own);
     }
 }
 
-static void add_no_majority(struct list *list) {
+/* Returns a region that has never started, and without which no grant can be spent, or NULL. */
+static const char *find_never_started(const struct gs_core *core, struct gs_keeper *ret_keeper) {
+    if (!gs_keepers_can_begin(core, ret_keeper)) {
+        return core->peers.rejected_count == 0 ? gs_joining_find_awaited(core) : NULL;
+    }
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        if (gs_stable_counts(core, trusted) && gs_joining_is_pending(core, &trusted->key)) {
+            gs_keeper_find_designated(core, gs_slice_make("", 0), gs_slice_make("", 0), ret_keeper);
+            /* An agreement that awaits no member's declaration awaits a closing. */
+            return !ret_keeper->is_agreed && ret_keeper->awaited == NULL ? trusted->region : NULL;
+        }
+    }
+    return NULL;
+}
+
+static void add_launch(struct list *list) {
     const struct gs_core *core = list->core;
     struct gs_keeper keeper;
-    const bool applies = core->log.stored.count > 0 && !core->mode.catching_up && !gs_keepers_can_begin(core, &keeper);
-    struct gs_trouble *trouble = applies ? add(list, "launch_incomplete", gs_joining_find_awaited(core)) : NULL;
-    if (trouble != NULL) {
-        trouble->harmless = trouble->is_notice = true;
-        trouble->patience_ms = AGREEMENT_MS;
-        DETAIL(trouble, "an `initial` amount can count twice, and named grants cannot be spent: %s", keeper.why);
-        REMEDY(trouble,
-               "start %s, or remove the regions that have never run from the trust files; see docs/runbook.md, "
-               "\"Some regions have never started\"",
-               trouble->region);
+    const char *region =
+        core->log.stored.count > 0 && !core->mode.catching_up ? find_never_started(core, &keeper) : NULL;
+    struct gs_trouble *trouble = region != NULL ? add(list, "launch_incomplete", region) : NULL;
+    if (trouble == NULL) {
+        return;
     }
+    const bool has_begun = gs_joining_find_awaited(core) == NULL;
+    const char *older = has_begun ? NULL : gs_forms_who_lacks(core, GS_FORM_MAJORITIES);
+    trouble->harmless = trouble->is_notice = true;
+    trouble->patience_ms = AGREEMENT_MS;
+    DETAIL(trouble, "%s: %s",
+           has_begun ? "grants and `initial` amounts cannot be spent"
+                     : "an `initial` amount can count twice, no type has homes, and named grants cannot be spent",
+           keeper.why);
+    REMEDY(trouble,
+           "%s%s%sstart %s, or remove the regions that have never run from the trust files; see docs/runbook.md, "
+           "\"Some regions have never started\"",
+           older != NULL ? "upgrade " : "", older != NULL ? older : "", older != NULL ? ", " : "", region);
 }
 
 static void add_held(struct list *list) {
@@ -659,7 +685,7 @@ uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_tro
     add_clock(&list);
     add_clock_doubt(&list);
     add_unconfirmed(&list);
-    add_no_majority(&list);
+    add_launch(&list);
     add_held(&list);
     add_lost_state(&list);
     add_forks(&list);

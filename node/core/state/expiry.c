@@ -8,6 +8,7 @@
 #include "node/core/forks/merge.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
+#include "node/core/peers/joining.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
@@ -42,7 +43,7 @@ enum {
 };
 
 bool gs_expiry_needs_acks(const struct gs_core *core, struct gs_slice type) {
-    return gs_expiry_has_others(core) && gs_home_step_of(core, type) != GS_HOME_OWNED;
+    return gs_joining_has_others(core) && gs_home_step_of(core, type) != GS_HOME_OWNED;
 }
 
 void gs_expiry_start(struct gs_core *core) {

@@ -25,14 +25,6 @@ static bool is_awaited(const struct gs_core *core, const struct gs_trust_entry *
     return gs_stable_counts(core, trusted) && gs_joining_has_written(core, &trusted->key);
 }
 
-bool gs_expiry_has_others(const struct gs_core *core) {
-    bool has_others = false;
-    for (uint32_t i = 0; i < core->config.trust->count && !has_others; i++) {
-        has_others = is_awaited(core, &core->config.trust->entries[i]);
-    }
-    return has_others;
-}
-
 bool gs_expiry_is_confirmed(const struct gs_core *core, struct gs_slice type) {
     const struct gs_rules *rules = gs_rules_find(core, type);
     return rules != NULL && rules->confirms_expiry;

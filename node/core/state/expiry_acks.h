@@ -26,8 +26,6 @@ struct gs_expiry_acks {
     bool must_retract;                             /* this region's /merging may be set */
 };
 
-/* True if another member has written an event, so that a deletion awaits its acknowledgment. */
-bool gs_expiry_has_others(const struct gs_core *core);
 /* True if the type's schema has "expiry":"confirmed". */
 bool gs_expiry_is_confirmed(const struct gs_core *core, struct gs_slice type);
 /* Returns how long this region leaves an announcement or a deletion to others. */

@@ -11,6 +11,7 @@ from support.backends import action
 from support.builders import assign, increment, op
 from support.cluster import REGIONS, Cluster, assert_equal_digests, wait_for, wait_replicated
 from support.forwarder import Network
+from support.keys import create_key
 from support.players import succeed
 from support.postgres import Postgres
 
@@ -132,6 +133,23 @@ class StagedLaunch(unittest.TestCase):
         wait_for("the end of the warning", lambda: warning(self.eu) is None)
         self.assertEqual(spend(self.us, "purse/ada", 70).json["state"], {"gold": 0})
 
+    def test_half_of_the_regions_reject_an_action_that_needs_a_home(self):
+        with open(self.cluster.trust_file, "a", encoding="utf-8") as trust:
+            trust.write(create_key(self.cluster, "sa-east", self.cluster.directory + "/key") + "\n")
+        start(self.eu)
+        succeed(self.eu.call("PUT", "/schema/hero", {"writes": "home"}))
+        source = action('ctx.change("hero", "ada", {{op = "increment", path = "/gold", by = 5}})')
+        succeed(self.eu.call("PUT", "/actions/claim", {"source": source}))
+        succeed(self.eu.call("POST", "/actions/claim", {}))
+        start(self.us)
+        self.cluster.wait_converged()
+        for node in (self.eu, self.us):
+            self.assertEqual(node.call("POST", "/actions/claim", {}).json.get("code"), "home_unreachable")
+        start(self.ap)
+        wait_for("the homes", lambda: self.us.call("GET", "/state/hero/ada/home").json.get("agreed"))
+        succeed(self.us.call_linked("POST", "/actions/claim", {}, WAIT))
+        self.assertEqual(self.us.state("hero/ada"), {"gold": 10})
+
     def test_a_reboot_needs_a_confirmation(self):
         start(self.eu, self.us)
         declare(self.eu, self.us)
@@ -141,6 +159,7 @@ class StagedLaunch(unittest.TestCase):
         self.eu.extra["GS_WITNESS_DIR"] = tempfile.mkdtemp(dir=self.cluster.witness)
         self.eu.start()
         wait_for("the remedy", lambda: "confirm-disk" in self.eu.call("GET", "/health").body.decode())
+        self.assertIn("is not closed yet", wait_for("the warning", lambda: warning(self.eu))["detail"])
         done = self.cluster.run("confirm-disk", "--url", f"http://127.0.0.1:{self.eu.http_port}",
                                 "--token-file", self.cluster.token_file, timeout=120)
         self.assertEqual(done.returncode, 0, done)
