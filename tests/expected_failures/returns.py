@@ -32,7 +32,7 @@ def expect_law(programs: Programs, steps: Sequence[Step], pattern: str, right: L
     "the tombstone since, so its ledger then lacks the conflict `reused_id`, which the other regions have.",
     wrong=["thing/3"], runs_programs=True)
 def return_forgets_reused_id(programs: Programs) -> None:
-    output = programs.run("tests/simulation/test_return_law", "--first", "202", "--seeds", "1",
+    output = programs.run("tests/simulation/test_return_law", "--first", "3387", "--seeds", "1",
                           "--options", "shipped,strict")
     expect(output.find(r"has no conflict of (\S+)"), [])
 
