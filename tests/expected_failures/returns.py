@@ -89,3 +89,12 @@ def snapshot_hides_merged_violation(programs: Programs) -> None:
              (12, VICTIM, MIXED_TOO, "erase"), (13, HEIR, FLAGGED, "[{'op':'increment','path':'/c','by':-7}]")]
     # This seed selects retention, with which the erasure makes the return load a snapshot.
     expect_law(programs, steps, r"^step .*", ["step 11 is flagged"], "--first", "6")
+
+
+@expected_failure(
+    "In a few of 1,000 random histories with many short expiry times, the expiring aggregate has other fields after a "
+    "return than after a partition. The cause is not known.",
+    wrong=["the runs differ"], runs_programs=True)
+def return_differs_after_short_expiries(programs: Programs) -> None:
+    output = programs.run("tests/simulation/test_return_law", "--first", "1386", "--seeds", "1", "--options", "shipped")
+    expect(output.find(r"^seed \d+: (.*)"), [])
