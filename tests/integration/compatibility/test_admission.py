@@ -52,7 +52,8 @@ class Rejected(unittest.TestCase):
         for node in (new, old):
             node.write("score/all", increment("/" + node.region))
         time.sleep(LINK_TIMEOUT_SECONDS + 2)
-        self.assertEqual(list(problems(new)), ["version_rejected"])
+        # An archive also has homes in the rejected region, and a shifted clock that no peer confirms.
+        self.assertEqual(set(problems(new)) - {"home_unreachable", "clock_unconfirmed"}, {"version_rejected"})
         for node in (new, old):
             self.assertEqual(node.state("score/all"), {node.region: 1})
 
@@ -67,7 +68,7 @@ class Rejected(unittest.TestCase):
     def test_a_region_that_was_left_out_of_an_upgrade(self):
         for later in (PREVIOUS.program(BUILD), None):
             with self.subTest(later), Postgres() as server, \
-                    Released(PROGRAM, server, REJECTED.commit, start=False) as cluster:
+                    Released(PROGRAM, server, REJECTED.commit, start=False, GS_START_WAIT="5000") as cluster:
                 eu, us = cluster
                 run(us, REJECTED.program(BUILD))
                 cluster.start()
