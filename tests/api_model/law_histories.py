@@ -34,6 +34,7 @@ class Step:
 
 class History:
     def __init__(self, seed, number, regions, is_outdated):
+        self.repaired_after_base = set()  # the lists into which a repair inserted between a PUT and its base
         self.rng = rng = random.Random(f"{seed}/{number}")
         self.number, self.steps, self.faults, self.uncertain = number, [], [], set()
         self.fields = rng.sample(law_edits.FIELDS, rng.choice((1, 1, 2, 3)))
