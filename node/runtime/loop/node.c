@@ -29,8 +29,7 @@
 #include <string.h>
 
 void gs_node_fail(struct gs_node *node, const char *reason) {
-    if (!node->stopping) {
-        node->stopping = true;
+    if (gs_recovery_step(&node->recovery, GS_ON_FAILURE) == GS_DO_NOTIFY_OWNER) {
         node->config.failed(node->config.context, reason);
     }
 }
@@ -196,8 +195,9 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     if (changed) {
         gs_news_tell(gs_gateway_news(node->gateway));
     }
-    if (update->has_commit && node->repair == GS_REPAIR_FETCHING) { /* the core copies a peer's whole log instead */
-        node->set_aside = node->needs_snapshot = true;
+    const bool is_fetching = gs_recovery_has(node->recovery, GS_MARK_FETCH);
+    if (update->has_commit && is_fetching) {
+        gs_recovery_record(&node->recovery, GS_ON_FETCH_BYPASSED);
         error = GS_ESTORE;
     } else if (update->has_commit) {
         pass(event == GS_CORE_MESSAGE, "apply.before");
@@ -208,7 +208,7 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
         gs_node_fail(node, "out of memory; the node is stopping, because it cannot store its metadata");
         return 0;
     }
-    if (update->keep != NULL && error == 0 && node->repair != GS_REPAIR_FETCHING) {
+    if (update->keep != NULL && error == 0 && !is_fetching) {
         if (node->is_nearly_full || gs_cold_is_evicting(node->core)) {
             gs_loader_kept(node->loader, update->keep);
         }
@@ -270,8 +270,7 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
         gs_loader_put(node->loader, &update->loads[i]);
     }
     gs_node_carry_out_snapshot(node, update);
-    if (update->damaged) {
-        node->core_waits = true;
+    if (update->damaged && gs_recovery_step(&node->recovery, GS_ON_SCAN_REQUESTED) == GS_DO_HEAL) {
         gs_node_heal(node);
     }
     return error;
@@ -280,7 +279,7 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
 /* The routes and the readiness follow the catch-up at once. */
 static void follow_catch_up(struct gs_node *node) {
     bool is_catching_up = gs_core_is_catching_up(node->core);
-    if (is_catching_up == (gs_gateway_catching_up_since(node->gateway) != 0) || node->stopping) {
+    if (is_catching_up == (gs_gateway_catching_up_since(node->gateway) != 0) || gs_recovery_is_ending(node->recovery)) {
         return;
     }
     gs_gateway_set_catching_up(node->gateway, is_catching_up);
@@ -309,7 +308,7 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     event->now_ms = gs_wall_ms();
     event->mono_ms = gs_mono_ms();
     gs_core_record_priors(node->core, gs_news_commits(gs_gateway_news(node->gateway))->has_consumer);
-    if (gs_core_is_catching_up(node->core) && !node->stopping) {
+    if (gs_core_is_catching_up(node->core) && !gs_recovery_is_ending(node->recovery)) {
         gs_core_set_unreachable(node->core, gs_transport_count_unreachable(node->transport));
     }
     gs_sharing_allow(node->core, node->shares_commits &&
@@ -325,7 +324,8 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     const struct gs_removal_limit limit = gs_removal_time_limit(node->core);
     gs_removal_clock_set(limit.latest_ms, limit.step_ms);
     gs_node_tell_insight(node, event);
-    if (gs_core_is_draining(node->core) != node->is_draining && !node->stopping) { /* readiness follows at once */
+    if (gs_core_is_draining(node->core) != node->is_draining &&
+        !gs_recovery_is_ending(node->recovery)) { /* readiness follows at once */
         node->is_draining = !node->is_draining;
         uv_timer_start(&node->status, gs_node_on_status, 0, uv_timer_get_repeat(&node->status));
     }
@@ -337,9 +337,11 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     bool reload = update.reload;
     bool halt = update.halt;
     const struct gs_invariant *broken = update.broken;
-    node->set_aside = node->set_aside || update.set_aside;
+    if (update.set_aside) {
+        gs_recovery_record(&node->recovery, GS_ON_LEFT_BEHIND);
+    }
     if (update.has_cut) {
-        node->has_cut = true;
+        gs_recovery_record(&node->recovery, GS_ON_CUT_DECIDED);
         node->cut = update.cut;
     }
     gs_update_clear(&update);
@@ -359,8 +361,8 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
         gs_node_step(
             node, &(struct gs_core_event){.type = GS_CORE_STORED, .stored = {.commit = commit, .error = append_error}});
     } else if (reload) {
-        gs_node_reload(node);
-    } else if (!node->stopping) {
+        gs_node_end_core(node);
+    } else if (!gs_recovery_is_ending(node->recovery)) {
         uv_timer_start(&node->timer, on_timer, next > event->mono_ms ? next - event->mono_ms : 1, 0);
     }
     return queued_taken;

@@ -35,12 +35,13 @@ void gs_node_gather_writes(struct gs_node *node) {
 static uint32_t run_commands(struct gs_node *node, struct gs_command *const *commands, uint32_t count) {
     struct gs_command *first = commands[0];
     if (node->core == NULL) {
-        first->error = node->stopping ? GS_ESHUTDOWN : GS_ESTORE;
+        first->error = gs_recovery_is_ending(node->recovery) ? GS_ESHUTDOWN : GS_ESTORE;
         gs_gateway_answer(node->gateway, first);
         return 1;
     }
     if (first->kind == GS_COMMAND_REWRITE) {
-        gs_rewriter_take(&node->rewriter, node->gateway, node->store_away ? NULL : node->store, first);
+        gs_rewriter_take(&node->rewriter, node->gateway,
+                         gs_recovery_is_store_usable(node->recovery) ? node->store : NULL, first);
         return 1;
     }
     struct gs_core_event event = {

@@ -126,7 +126,7 @@ static void on_turn(uv_timer_t *timer) {
         controls->has_seed = false;
     }
     pthread_mutex_unlock(&controls->lock);
-    const int result = target_ms != 0 && !node->stopping ? work(node, target_ms, &problem) : 0;
+    const int result = target_ms != 0 && !gs_recovery_is_ending(node->recovery) ? work(node, target_ms, &problem) : 0;
     pthread_mutex_lock(&controls->lock);
     if (result < 0 || (result == 0 && controls->target_ms == target_ms && !controls->has_seed)) {
         release_clock(node, result < 0);
@@ -142,7 +142,7 @@ static void on_turn(uv_timer_t *timer) {
 
 void gs_node_poll_controls(struct gs_node *node) {
     pthread_mutex_lock(&node->controls.lock);
-    if ((node->controls.target_ms != 0 || node->controls.has_seed) && !node->stopping) {
+    if ((node->controls.target_ms != 0 || node->controls.has_seed) && !gs_recovery_is_ending(node->recovery)) {
         uv_timer_start(&node->turn, on_turn, 0, 0);
     }
     pthread_mutex_unlock(&node->controls.lock);

@@ -21,8 +21,8 @@ enum {
 void gs_node_heal(struct gs_node *node) {
     node->damaged.begun_mono_ms = gs_healer_busy(node->healer) ? node->damaged.begun_mono_ms : gs_mono_ms();
     gs_healer_begin(node->healer, node->store, node->config.core.trust, node->core == NULL, gs_mono_ms());
-    if (!gs_healer_busy(node->healer) && node->core_waits) {
-        node->heal_refused = true;
+    if (!gs_healer_busy(node->healer)) {
+        gs_recovery_record(&node->recovery, GS_ON_SCAN_REJECTED);
     }
 }
 
@@ -77,27 +77,16 @@ static void on_heal_finished(void *context, uint32_t healed, uint32_t left, int 
     } else { /* a scan that has failed proves no damage, and is repeated */
         node->damaged.looked_mono_ms = gs_mono_ms();
     }
-    if (node->stopping) {
-        return;
+    const enum gs_recovery_event event = left > 0     ? GS_ON_LOG_DAMAGED
+                                         : healed > 0 ? GS_ON_LOG_HEALED
+                                                      : GS_ON_LOG_INTACT;
+    const enum gs_recovery_action action = gs_recovery_step(&node->recovery, event);
+    if (action == GS_DO_REPORT_SCAN) {
+        gs_node_step(node,
+                     &(struct gs_core_event){.type = GS_CORE_HEALED, .healed = {.records = healed, .left = left}});
+    } else {
+        gs_node_act(node, action);
     }
-    if (node->core == NULL && node->damage[0] != '\0') {
-        char cause[GS_PROBLEM_DETAIL_MAX];
-        memcpy(cause, node->damage, sizeof cause);
-        node->damage[0] = '\0';
-        if (healed == 0 && left == 0 && node->needs_snapshot) {
-            node->evacuator = gs_evacuator_new(node->store, node->transport);
-        }
-        if (node->evacuator != NULL) {
-            gs_node_drop_links(node); /* a peer sends its vector when a link begins */
-        } else if (healed == 0 || left > 0) {
-            gs_node_fail(node, cause);
-        } else {
-            gs_node_reload(node);
-        }
-        return;
-    }
-    node->core_waits = false;
-    gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_HEALED, .healed = {.records = healed, .left = left}});
 }
 
 /* What nobody had, somebody may have who was not there then. */
@@ -107,43 +96,36 @@ static bool has_new_link(struct gs_node *node) {
     return node->link_count > asked;
 }
 
-/* Returns true if a stage of the repair has ended, and the node reloads for the next one. */
-static bool advance_repair(struct gs_node *node) {
+/* Reports the end of a stage of the repair, or else only the poll. */
+static enum gs_recovery_action poll_repair(struct gs_node *node) {
+    enum gs_recovery_event event = GS_ON_POLL;
     int error = 0;
-    if (node->evacuator != NULL && gs_evacuator_is_done(node->evacuator)) {
-        node->set_aside = node->repair == GS_REPAIR_GRAFTED;
-        node->repair = node->set_aside ? GS_REPAIR_GRAFTED : GS_REPAIR_FETCHING;
-    } else if (node->repair == GS_REPAIR_GRAFTING && gs_graft_is_done(node->graft, &error)) {
+    if (gs_recovery_is_in(node->recovery, GS_PHASE_EVACUATING) && gs_evacuator_is_done(node->evacuator)) {
+        event = GS_ON_EVACUATED;
+    } else if (gs_recovery_is_in(node->recovery, GS_PHASE_GRAFTING) && gs_graft_is_done(node->graft, &error)) {
         gs_log(error == 0 ? GS_LOG_WARNING : GS_LOG_ERROR, "damage_forgotten", "%s%s",
                error == 0 ? "a snapshot has replaced the damaged checkpoint, and the log was retained"
                           : "a snapshot could not replace the damaged checkpoint: ",
                error == 0 ? "" : gs_error_message(error));
-        /* After an outage of the store, the repair begins again. */
-        node->repair = error == GS_ESTORE ? GS_REPAIR_NONE : GS_REPAIR_GRAFTED;
-        node->set_aside = node->needs_snapshot = error != 0 && error != GS_ESTORE;
-    } else {
-        return false;
+        event = error == 0 ? GS_ON_GRAFTED : error == GS_ESTORE ? GS_ON_GRAFT_INTERRUPTED : GS_ON_GRAFT_FAILED;
     }
-    gs_node_reload(node);
-    return true;
+    return gs_recovery_step(&node->recovery, event);
 }
 
 /* The index is rebuilt from the log, so a scan must have found the log intact. */
 static void consider_reindex(struct gs_node *node) {
     const uint64_t now_ms = gs_mono_ms();
-    if (now_ms < node->reindexing_until_mono_ms && !node->must_reindex &&
+    if (now_ms < node->reindexing_until_mono_ms && !gs_recovery_has(node->recovery, GS_MARK_REINDEX) &&
         (node->reindexing_until_mono_ms == UINT64_MAX || gs_store_thread_behind(node->store) >= REINDEXED_RECORDS)) {
         node->reindexing_until_mono_ms = now_ms + REINDEXED_MS;
     }
     if (node->damaged.index && node->damaged.beside && node->log_damaged == 0 && !node->damaged.unreadable &&
-        node->core != NULL && !gs_lost_has_state(node->core) && !gs_healer_busy(node->healer) && !node->store_away &&
-        now_ms - node->reindexed_mono_ms >= node->reindex_pause_ms) {
+        gs_recovery_is_store_usable(node->recovery) && !gs_lost_has_state(node->core) &&
+        !gs_healer_busy(node->healer) && now_ms - node->reindexed_mono_ms >= node->reindex_pause_ms) {
         node->reindexed_mono_ms = now_ms;
         node->reindex_pause_ms = gs_backoff_ms(node->reindex_pause_ms, REINDEX_FIRST_MS, REINDEX_MS);
         node->reindexing_until_mono_ms = UINT64_MAX;
-        node->must_reindex = true;
-        gs_lost_request_reload(node->core);
-        gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_TICK});
+        gs_node_act(node, gs_recovery_step(&node->recovery, GS_ON_INDEX_DAMAGED));
     }
 }
 
@@ -156,15 +138,12 @@ static bool is_scan_due(const struct gs_node *node, uint64_t now_ms) {
 }
 
 void gs_node_look_after_log(struct gs_node *node) {
-    if (node->store == NULL || node->stopping) {
+    if (node->store == NULL || gs_recovery_is_ending(node->recovery)) {
         return;
     }
-    if (advance_repair(node)) {
-        return;
-    }
-    if (node->heal_refused) {
-        node->heal_refused = node->core_waits = false;
-        gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_HEALED, .healed = {.refused = true}});
+    const enum gs_recovery_action action = poll_repair(node);
+    if (action != GS_DO_NOTHING) {
+        gs_node_act(node, action);
         return;
     }
     bool met = gs_store_thread_met_damage(node->store);

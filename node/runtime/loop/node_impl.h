@@ -29,6 +29,7 @@
 #include "node/runtime/loop/node.h"
 #include "node/runtime/loop/troubles.h"
 #include "node/runtime/recovery/last_run.h"
+#include "node/runtime/recovery/machine.h"
 #include "node/runtime/repair/evacuator.h"
 #include "node/runtime/repair/graft.h"
 #include "node/runtime/repair/healer.h"
@@ -38,16 +39,9 @@
 #include "node/runtime/snapshot/stager.h"
 #include "node/store/thread/store_thread.h"
 
-/* The stages in which a snapshot replaces the damaged checkpoint of a truncated log. */
-enum gs_node_repair {
-    GS_REPAIR_NONE,
-    GS_REPAIR_FETCHING, /* an empty core fetches the snapshot, and must neither write nor read the store */
-    GS_REPAIR_GRAFTING, /* there is no core while `graft` works */
-    GS_REPAIR_GRAFTED   /* if the next recovery fails too, the log is set aside */
-};
-
 struct gs_node {
     struct gs_node_config config;
+    struct gs_recovery recovery;
     struct gs_core *core;
     struct gs_payer payer;
     struct gs_call_observer observer;
@@ -86,16 +80,11 @@ struct gs_node {
     struct gs_verifier *verifier;
     struct gs_sweeper sweeper;
     struct gs_pruner pruner;
-    char damage[GS_PROBLEM_DETAIL_MAX]; /* why there is no core: its log must be healed first; empty: that is not so */
-    bool needs_snapshot;                /* there is no core, and only a snapshot can replace the damaged checkpoint */
-    struct gs_evacuator *evacuator;     /* owned; replicates the log before that, once it is found intact; or NULL */
-    enum gs_node_repair repair;
+    char damage[GS_PROBLEM_DETAIL_MAX];           /* why the last recovery has failed, for GS_DO_GIVE_UP */
+    struct gs_evacuator *evacuator;               /* owned, or NULL */
     struct gs_graft *graft;                       /* owned, or NULL */
-    bool must_reindex;                            /* the next recovery discards the history index */
-    uint64_t reindexed_mono_ms, reindex_pause_ms; /* when that was last decided, and the time until it can be again */
+    uint64_t reindexed_mono_ms, reindex_pause_ms; /* when a reindex was last decided, and the time until the next */
     uint64_t reindexing_until_mono_ms;            /* the index counts as being rebuilt until then */
-    bool has_lost_state;                          /* the last core ended because it could not load a state */
-    bool has_failed_redo; /* a core could not apply its redo lists, and no recovery has succeeded since */
     struct gs_stager *stager;
     struct {
         struct gs_shared *files; /* owned; for the files of old idempotency keys; NULL with an embedded store */
@@ -115,8 +104,7 @@ struct gs_node {
     bool witness_sought;                         /* … and was looked for */
     const char *unwitnessed;                     /* why there is none, until that is logged */
     uint64_t snapshot_chunks, snapshots_refused; /* by earlier cores */
-    bool installed;                              /* the core goes for one that begins with a snapshot … */
-    struct gs_core *successor;                   /* … this one; NULL: it is read from the store; owned */
+    struct gs_core *successor;                   /* owned; the core that begins with a snapshot, or NULL */
     struct gs_troubles troubles;
     struct gs_relatives relatives;
     uint64_t log_healed, log_damaged; /* records, ever; now */
@@ -146,26 +134,15 @@ struct gs_node {
     uv_timer_t grace;                  /* for a store that is away */
     uint64_t verify_runs, verified_ms; /* as last seen; 0: never */
     struct gs_failure failure;         /* passes from one core to the next */
-    bool has_cut;                      /* before the next recovery, this is taken out of the log */
-    struct gs_cut cut;
-    bool set_aside;    /* before the next recovery, its log is put aside */
-    bool core_waits;   /* the core has asked for the log to be healed */
-    bool heal_refused; /* … and hears soon that it is not going to be, now */
-    bool reloading;    /* there is no core: the store is being read again */
-    bool store_away;   /* a commit is tried again and again */
+    struct gs_cut cut;                 /* for GS_MARK_CUT */
     struct {
         uint64_t commit; /* its number; 0: none is measured */
         uint64_t begun_ms;
         size_t bytes;
-    } measured;              /* what the store needs for one, for gs_gateway_committed */
-    bool store_closing;      /* the old store's thread has not ended yet */
-    bool store_opening;      /* somebody is opening the next one (store_opener.h) */
-    struct gs_store *opened; /* … and has: it is recovered from next */
-    bool stopping;
+    } measured; /* what the store needs for one, for gs_gateway_committed */
     struct {
         uv_async_t changed;   /* by the thread of the lease; `data` is NULL without GS_STANDBY */
-        bool is_taking_over;  /* the process has obtained the lease */
-        uint64_t takeover_ms; /* when it did so */
+        uint64_t takeover_ms; /* when the process obtained the lease */
         uint64_t opened_ms;   /* when it first recovered from the store; 0: not yet */
         bool is_linked;       /* the transport is not paused */
     } standby;
@@ -206,16 +183,15 @@ void gs_node_drop_links(struct gs_node *node);
 struct gs_store_callbacks gs_node_store_callbacks(struct gs_node *node);
 
 /* node_recover.c */
-/* Recovers a core and starts the store thread. The core stays NULL if the log must be repaired first. */
-int gs_node_start_store(struct gs_node *node, struct gs_problem *problem);
-/* Schedules the next attempt to open the store, with exponential backoff. */
-void gs_node_retry_later(struct gs_node *node);
-void gs_node_retry_now(struct gs_node *node);
-/* The core is of no more use: another one is recovered from the store. */
-void gs_node_reload(struct gs_node *node);
+/* Recovers a core from `opened`, which it takes, and starts the store thread. If `opened` is NULL, it opens the store
+ * first. The core stays NULL if the log must be repaired. */
+int gs_node_start_store(struct gs_node *node, struct gs_store *opened, struct gs_problem *problem);
 
-/* A core that was made begins, and hears of every link from its beginning. */
-void gs_node_begin(struct gs_node *node);
+/* node_actions.c */
+/* Carries out an action of the recovery machine, except those that need data which only the event has. */
+void gs_node_act(struct gs_node *node, enum gs_recovery_action action);
+/* Reports that the core has requested a reload, and carries out the result. */
+void gs_node_end_core(struct gs_node *node);
 
 /* node_keys.c */
 /* Starts the job that verifies and repairs the files of old idempotency keys. */
@@ -273,8 +249,6 @@ int gs_node_push_requests(struct gs_node *node, struct gs_problem *problem);
 void gs_node_carry_out_snapshot(struct gs_node *node, struct gs_update *update);
 /* For the stager: the store begins with a snapshot, or not. */
 void gs_node_on_installed(void *context, int error);
-/* True if the next core is there already: it begins with the loop's next turn. */
-bool gs_node_has_successor(struct gs_node *node);
 
 /* node_insight.c */
 /* What it counts events with, as the gateway's. GS_ENOMEM. */
@@ -303,7 +277,7 @@ int gs_node_stand_by(struct gs_node *node, struct gs_problem *problem);
 /* Stops following the lease. If there is one, this counts a part in `closing`, and `closed` is called for it. */
 void gs_node_leave_lease(struct gs_node *node, uv_close_cb closed);
 /* gs_node_start_store, during which the lease is renewed although the loop is blocked. */
-int gs_node_recover_with_lease(struct gs_node *node, struct gs_problem *problem);
+int gs_node_recover_with_lease(struct gs_node *node, struct gs_store *opened, struct gs_problem *problem);
 /* Fails the node, and returns true, if `error` occurred during a takeover and would also end an ordinary start,
  * or if a standby can avoid a blocked migration. Reports other lasting failures of a takeover to the lease. */
 bool gs_node_gives_up_takeover(struct gs_node *node, int error, const struct gs_problem *problem);

@@ -22,7 +22,7 @@ int gs_node_list_keys(struct gs_node *node) {
     struct gs_buffer list = {0};
     struct gs_note_changes changes = {0};
     gs_request_repair_wake(&node->keys.repair);
-    if (node->store == NULL || node->repair != GS_REPAIR_NONE) {
+    if (node->store == NULL || gs_recovery_is_replacing_checkpoint(node->recovery)) {
         return 0; /* the next recovery lists the files */
     }
     gs_old_requests_write_list(node->keys.repair.requests, node->shared.files != NULL ? COPIES_LISTED : UINT32_MAX,
@@ -40,7 +40,7 @@ int gs_node_list_keys(struct gs_node *node) {
 
 static bool is_active(void *context) {
     const struct gs_node *node = context;
-    return node->core != NULL && !node->store_away;
+    return gs_recovery_is_store_usable(node->recovery);
 }
 
 static void on_changed(void *context) {

@@ -119,8 +119,7 @@ static void init_handles(struct gs_node *node) {
 /* The database may not be up yet, as after a power failure. The node rejects requests until it is. */
 static void wait_for_store(struct gs_node *node, const struct gs_problem *problem) {
     gs_log(GS_LOG_ERROR, "store_away", "the store is unavailable: %s; waiting for it", problem->detail);
-    node->reloading = true;
-    gs_node_retry_later(node);
+    gs_node_act(node, gs_recovery_step(&node->recovery, GS_ON_ATTEMPT_FAILED));
     uv_timer_start(&node->status, gs_node_on_status, 0, STATUS_INTERVAL_MS);
 }
 
@@ -224,8 +223,10 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     error = error != 0 ? error : open_remover(node, problem);
     error = error != 0 ? error : start_sql_states(node, problem);
     error = error != 0 ? error : gs_node_start_transport(node, problem);
-    if (error == 0) {
-        error = config->lease != NULL ? gs_node_stand_by(node, problem) : gs_node_start_store(node, problem);
+    if (error == 0 && config->lease != NULL) {
+        error = gs_node_stand_by(node, problem);
+    } else if (error == 0 && gs_recovery_step(&node->recovery, GS_ON_START) == GS_DO_RECOVER) {
+        error = gs_node_start_store(node, NULL, problem);
     }
     if (error == GS_ESTORE) {
         wait_for_store(node, problem);
@@ -282,13 +283,12 @@ static void abandon_commands(struct gs_node *node) {
 }
 
 void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *context) {
-    if (!node->stopping) { /* one that failed does not leave: it is missed */
+    if (!gs_recovery_is_ending(node->recovery)) { /* one that failed does not leave: it is missed */
         gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_LEAVE});
     }
-    node->stopping = true;
     node->closed = closed;
     node->closed_context = context;
-    node->closing = 1;
+    node->closing = gs_recovery_step(&node->recovery, GS_ON_STOP) == GS_DO_AWAIT_THREAD ? 2 : 1;
     gs_rewriter_give_up(&node->rewriter, node->gateway, GS_ESHUTDOWN);
     if (node->core != NULL) {
         abandon_commands(node);
@@ -316,8 +316,6 @@ void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *con
     }
     node->closing++;
     gs_background_pool_stop(&node->jobs, on_part_closed, node);
-    node->closing += node->store_closing ? 1 : 0;
-    node->closing += node->store_opening ? 1 : 0;
     gs_node_part_closed(node);
 }
 

@@ -26,10 +26,10 @@ static void on_message(void *context, uint64_t link_id, struct gs_slice message)
     if (!gs_node_may_link(node)) {
         return;
     }
-    if (node->evacuator != NULL && node->store != NULL && !node->stopping) {
+    if (gs_recovery_is_in(node->recovery, GS_PHASE_EVACUATING)) {
         gs_evacuator_message(node->evacuator, link_id, message);
     }
-    if (node->graft != NULL && node->store != NULL && !node->stopping) {
+    if (gs_recovery_is_in(node->recovery, GS_PHASE_GRAFTING)) {
         gs_graft_message(node->graft, node->config.core.trust, link_id, message);
     }
     gs_healer_message(node->healer, link_id, message, gs_mono_ms());

@@ -1,9 +1,6 @@
-/* Opens the store and recovers a core from it: at startup, and whenever the current core must be replaced. */
+/* Recovers a core from the store: at startup, and whenever the current core must be replaced. */
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
-#include "node/core/cold/lost.h"
-#include "node/core/cold/redo.h"
-#include "node/core/identity/incarnation.h"
 #include "node/core/identity/start.h"
 #include "node/core/timers/crashes.h"
 #include "node/insight/feed.h"
@@ -11,7 +8,6 @@
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/cut_log.h"
 #include "node/runtime/recovery/recovery.h"
-#include "node/runtime/recovery/store_opener.h"
 #include "node/store/commit_feed.h"
 #include "node/store/engine.h"
 #include "node/store/outage.h"
@@ -21,9 +17,7 @@
 #include <string.h>
 
 enum {
-    RELOAD_DELAY_MS = 1000, /* the first delay, which then doubles */
-    RELOAD_LAST_MS = 4000,  /* the longest delay */
-    RETURN_MS = 10000,      /* after a cut, the analytics leave the processor to the region's return for so long */
+    RETURN_MS = 10000, /* after a cut, the analytics leave the processor to the region's return for so long */
 };
 
 /* What was decided about a fork takes some of the log: done before anything is made of it. The store is opened anew. */
@@ -39,7 +33,7 @@ static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_prob
     if (error != 0) {
         return error;
     }
-    node->has_cut = false;
+    gs_recovery_record(&node->recovery, GS_ON_LOG_CUT);
     gs_insight_feed_postpone(gs_gateway_insight(node->gateway), gs_mono_ms() + RETURN_MS);
     gs_log(GS_LOG_WARNING, node->cut.found ? "disk_found" : "fork_decided",
            "%s: %llu batches were removed from the log, starting at record %llu; this region writes %llu of them "
@@ -63,8 +57,9 @@ static void forget_damage(struct gs_node *node) {
 /* Others cannot help a log that is so far behind (node/core/snapshot/left_behind.c). Without a copy of it, it stays. */
 static int set_log_aside(struct gs_node *node, struct gs_store **store, struct gs_problem *problem) {
     char where[GS_STORE_ASIDE_MAX] = "";
-    const char *cause = node->needs_snapshot ? "the log cannot rebuild the damaged checkpoint"
-                                             : "no region's log still has the events that this region is missing";
+    const char *cause = gs_recovery_has(node->recovery, GS_MARK_NEEDS_SNAPSHOT)
+                            ? "the log cannot rebuild the damaged checkpoint"
+                            : "no region's log still has the events that this region is missing";
     node->notes.store = *store;
     int error = gs_set_log_aside(&node->notes, where);
     if (error == 0) {
@@ -80,8 +75,7 @@ static int set_log_aside(struct gs_node *node, struct gs_store **store, struct g
                cause, (*store)->trouble[0] != '\0' ? (*store)->trouble : gs_error_message(error));
         node->config.core.sets_log_aside = false;
     }
-    node->set_aside = false;
-    node->repair = GS_REPAIR_NONE;
+    gs_recovery_record(&node->recovery, GS_ON_LOG_SET_ASIDE);
     (*store)->methods->close(*store);
     *store = NULL;
     return gs_store_open(node->config.database_url, store, problem);
@@ -119,7 +113,7 @@ static void log_invalid_batch(const struct gs_head *first) {
 
 static void forget_index(struct gs_node *node, struct gs_store *store) {
     const int error = store->methods->forget_index != NULL ? store->methods->forget_index(store) : GS_EUNSUPPORTED;
-    node->must_reindex = false;
+    gs_recovery_record(&node->recovery, GS_ON_INDEX_DISCARDED);
     if (error == 0) {
         forget_damage(node);
     }
@@ -127,19 +121,24 @@ static void forget_index(struct gs_node *node, struct gs_store *store) {
            error == 0 ? "is being rebuilt from the log" : "could not be rebuilt");
 }
 
-/* Recovers a core, and sets `needs_snapshot`. The caller frees the core, also after an error. */
+/* The caller frees the core, also after an error. */
 static int recover_core(struct gs_node *node, struct gs_store *store, const struct gs_core_config *config,
                         struct gs_core **core, struct gs_problem *problem) {
     struct gs_recovery_report report = {0};
+    const bool has_lost_state = gs_recovery_has(node->recovery, GS_MARK_REREAD);
     const struct gs_recovery_notes notes = {.visit = gs_node_visit_notes,
                                             .remember = gs_node_remember,
                                             .context = node,
-                                            .has_verifier = !node->has_lost_state,
-                                            .may_postpone = !node->has_lost_state && !node->has_failed_redo};
-    if (node->repair == GS_REPAIR_FETCHING || node->repair == GS_REPAIR_GRAFTING) {
-        return node->repair == GS_REPAIR_FETCHING ? gs_recover_empty(config, &notes, core, problem) : 0;
+                                            .has_verifier = !has_lost_state,
+                                            .may_postpone =
+                                                !has_lost_state && !gs_recovery_has(node->recovery, GS_MARK_REDO)};
+    if (gs_recovery_has(node->recovery, GS_MARK_FETCH)) {
+        return gs_recover_empty(config, &notes, core, problem);
     }
-    if (node->must_reindex) {
+    if (gs_recovery_has(node->recovery, GS_MARK_GRAFT)) {
+        return 0;
+    }
+    if (gs_recovery_has(node->recovery, GS_MARK_REINDEX)) {
         forget_index(node, store);
     }
     int error = gs_node_check_keys(node, store, problem);
@@ -147,24 +146,25 @@ static int recover_core(struct gs_node *node, struct gs_store *store, const stru
         return error;
     }
     /* A recovery must not miss the lost state: it reads all states, or with a complete log discards them. */
-    error = node->keys.is_rebuilding || (node->has_lost_state && store->log_base.position == 0)
+    error = node->keys.is_rebuilding || (has_lost_state && store->log_base.position == 0)
                 ? store->methods->forget_kept(store)
                 : 0;
     if (error != 0) {
         return gs_problem_set(problem, error, NULL, "cannot discard the checkpoint: %s", store->trouble);
     }
-    node->has_lost_state = false;
+    gs_recovery_record(&node->recovery, GS_ON_REPLAY_BEGUN);
     error = gs_recover_core(store, config, &notes, core, &report, problem);
-    node->has_failed_redo = node->has_failed_redo && error != 0;
     /* Without seeds, a region may be the last one, and must be able to start with the states that it has. */
-    node->needs_snapshot =
+    const bool needs_snapshot =
         (report.lacks_states || (report.lacks_keys && node->config.seed_count > 0)) && can_load_snapshot(node);
-    if (error == 0 && node->needs_snapshot) {
-        return gs_problem_set(problem, GS_ECORRUPT, NULL, "idempotency keys are missing from the checkpoint");
+    if (needs_snapshot) {
+        gs_recovery_record(&node->recovery, GS_ON_STATES_MISSING);
     }
-    if (error == 0 && node->repair == GS_REPAIR_GRAFTED) {
-        node->repair = GS_REPAIR_NONE;
+    if (error == 0 && gs_recovery_step(&node->recovery, GS_ON_REPLAYED) == GS_DO_FORGET_DAMAGE) {
         forget_damage(node);
+    }
+    if (error == 0 && needs_snapshot) {
+        return gs_problem_set(problem, GS_ECORRUPT, NULL, "idempotency keys are missing from the checkpoint");
     }
     if (report.invalid.seq > 0) {
         log_invalid_batch(&report.invalid);
@@ -208,16 +208,15 @@ static void count_crash(struct gs_node *node, struct gs_core *core) {
     }
 }
 
-/* Opens the store and makes a core from it. */
-static int recover(struct gs_node *node, struct gs_store **ret_store, struct gs_problem *problem) {
-    struct gs_store *store = node->opened;
+/* Takes `store`, or opens one if that is NULL, and makes a core from it. */
+static int recover(struct gs_node *node, struct gs_store *store, struct gs_store **ret_store,
+                   struct gs_problem *problem) {
     struct gs_core *core = NULL;
-    node->opened = NULL;
     int error = store == NULL ? gs_store_open(node->config.database_url, &store, problem) : 0;
-    if (error == 0 && node->has_cut) {
+    if (error == 0 && gs_recovery_has(node->recovery, GS_MARK_CUT)) {
         error = cut_log(node, &store, problem);
     }
-    if (error == 0 && node->set_aside) {
+    if (error == 0 && gs_recovery_has(node->recovery, GS_MARK_SET_ASIDE)) {
         error = set_log_aside(node, &store, problem);
     }
     if (error != 0) {
@@ -237,7 +236,7 @@ static int recover(struct gs_node *node, struct gs_store **ret_store, struct gs_
     randombytes_buf(config.seed, sizeof config.seed);
     config.now_ms = gs_wall_ms();
     gs_node_read_evidence(node, &witness, &config);
-    node->needs_snapshot = false;
+    gs_recovery_record(&node->recovery, GS_ON_STORE_ACCEPTED);
     error = store->damaged ? gs_problem_set(problem, GS_ECORRUPT, NULL, "the newest record of an origin is damaged")
                            : gs_loader_attach(node->loader, store);
     error = error != 0 ? error : recover_core(node, store, &config, &core, problem);
@@ -250,7 +249,8 @@ static int recover(struct gs_node *node, struct gs_store **ret_store, struct gs_
         char shown[GS_STORE_URL_SHOWN_MAX];
         gs_store_url_shown(node->config.database_url, shown);
         gs_problem_set(problem, error, "DATABASE_URL", "cannot recover from %s: %s", shown, cause.detail);
-        if (error != GS_ECORRUPT || (node->config.seed_count == 0 && !node->needs_snapshot) ||
+        if (error != GS_ECORRUPT ||
+            (node->config.seed_count == 0 && !gs_recovery_has(node->recovery, GS_MARK_NEEDS_SNAPSHOT)) ||
             store->methods->heal == NULL) {
             gs_loader_detach(node->loader);
             store->methods->close(store);
@@ -274,13 +274,13 @@ static void hurry(void *context) {
     gs_store_thread_hurry(context);
 }
 
-int gs_node_start_store(struct gs_node *node, struct gs_problem *problem) {
+int gs_node_start_store(struct gs_node *node, struct gs_store *opened, struct gs_problem *problem) {
     struct gs_store *store = NULL;
     /* Requests that queue up during the recovery would otherwise reach the new core before it has caught up. */
     gs_gateway_set_catching_up(node->gateway, node->config.core.catch_up_timeout_ms > 0);
     gs_outage_unwatch(node);
     gs_gateway_set_recovering(node->gateway, true);
-    int error = recover(node, &store, problem);
+    int error = recover(node, opened, &store, problem);
     gs_gateway_set_recovering(node->gateway, false);
     gs_gateway_set_catching_up(node->gateway, node->config.core.catch_up_timeout_ms > 0 && node->core != NULL);
     if (error != 0) {
@@ -295,7 +295,9 @@ int gs_node_start_store(struct gs_node *node, struct gs_problem *problem) {
     gs_commit_feed_reset(store->feed);
     struct gs_store_callbacks callbacks = gs_node_store_callbacks(node);
     struct gs_history_pool *history = gs_gateway_history(node->gateway);
-    error = node->core != NULL && node->repair != GS_REPAIR_FETCHING ? gs_history_pool_attach(history, store) : 0;
+    error = node->core != NULL && !gs_recovery_has(node->recovery, GS_MARK_FETCH)
+                ? gs_history_pool_attach(history, store)
+                : 0;
     if (error == 0) {
         error = gs_store_thread_start(node->config.loop, store, &callbacks, &node->store);
     }
@@ -309,177 +311,19 @@ int gs_node_start_store(struct gs_node *node, struct gs_problem *problem) {
                               "cannot start the store thread or open the event history");
     }
     if (node->core != NULL) {
+        gs_recovery_record(&node->recovery, GS_ON_RECOVERED);
         (void)gs_node_list_keys(node); /* the next file is listed with all others */
         gs_history_pool_set_hurry(history, hurry, node->store);
         gs_book_keeper_begin(node->books, node->core);
         gs_stager_load(node->stager, node->core);
-    } else if (node->repair == GS_REPAIR_GRAFTING) {
+    } else if (gs_recovery_step(&node->recovery, GS_ON_REPAIR_NEEDED) == GS_DO_GRAFT) {
         gs_graft_begin(node->graft, node->store);
         gs_node_drop_links(node); /* a peer sends its vector when a link begins */
         gs_transport_redial(node->transport);
     } else {
         gs_log(GS_LOG_ERROR, "log_damaged", "%s; fetching %s from other regions before starting", node->damage,
-               node->needs_snapshot ? "the data" : "the damaged records");
-        node->reloading = true;
+               gs_recovery_has(node->recovery, GS_MARK_NEEDS_SNAPSHOT) ? "the data" : "the damaged records");
         gs_node_heal(node);
     }
     return 0;
-}
-
-void gs_node_begin(struct gs_node *node) {
-    node->reloading = false;
-    node->retry_ms = 0;
-    gs_node_drop_links(node);
-    gs_transport_redial(node->transport);
-    gs_failure_restore(node->core, &node->failure);
-    gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_START});
-    node->config.core.lost.seq = 0;
-}
-
-static void on_retry(uv_timer_t *timer);
-
-/* The detector of outages while the node has no store thread. The audit log is read even then. */
-static bool lacks_store(void *context) {
-    (void)context;
-    return true;
-}
-
-void gs_node_retry_later(struct gs_node *node) {
-    gs_outage_watch(lacks_store, node);
-    uint64_t ms = node->retry_ms == 0 ? RELOAD_DELAY_MS : node->retry_ms * 2;
-    node->retry_ms = ms < RELOAD_LAST_MS ? ms : RELOAD_LAST_MS;
-    uv_timer_start(&node->retry, on_retry, node->retry_ms, 0);
-}
-
-void gs_node_retry_now(struct gs_node *node) {
-    uv_timer_start(&node->retry, on_retry, 0, 0);
-}
-
-static void on_opened(void *context, struct gs_store *store, int error, const struct gs_problem *why) {
-    struct gs_node *node = context;
-    struct gs_problem problem = *why;
-    node->store_opening = false;
-    if (node->stopping) {
-        if (store != NULL) {
-            store->methods->close(store);
-        }
-        if (node->closing > 0) {
-            gs_node_part_closed(node);
-        }
-        return;
-    }
-    bool is_takeover = node->config.lease != NULL && node->standby.opened_ms == 0;
-    node->opened = store;
-    error = error != 0 ? error : gs_node_recover_with_lease(node, &problem);
-    if ((error == GS_ECLUSTER && strcmp(problem.field, "GS_SHARD") == 0) ||
-        (error != 0 && strcmp(problem.field, "GS_KEY_FILE") == 0)) {
-        gs_node_fail(node, problem.detail);
-        return;
-    }
-    if (error != 0 && gs_node_gives_up_takeover(node, error, &problem)) {
-        return;
-    }
-    if (error != 0) {
-        gs_log(GS_LOG_ERROR, "store_away", "the store is still unavailable: %s", problem.detail);
-        gs_failure_begin(&node->failure, gs_mono_ms());
-        gs_node_retry_later(node);
-        return;
-    }
-    if (node->core == NULL) {
-        return; /* the log is repaired first */
-    }
-    if (!is_takeover) {
-        gs_log(GS_LOG_INFO, "store_back", "the store is available again; recovery is complete");
-    }
-    gs_node_begin(node);
-}
-
-static void on_retry(uv_timer_t *timer) {
-    struct gs_node *node = timer->data;
-    if (node->stopping) {
-        return;
-    }
-    node->store_opening = gs_store_open_later(node->config.loop, node->config.database_url, on_opened, node) == 0;
-    if (!node->store_opening) {
-        gs_node_retry_later(node);
-    }
-}
-
-static void on_store_closed_for_reload(void *context) {
-    struct gs_node *node = context;
-    node->store_closing = false;
-    gs_healer_reset(node->healer);
-    gs_sweeper_close(&node->sweeper);
-    gs_pruner_close(&node->pruner);
-    gs_evacuator_free(node->evacuator);
-    node->evacuator = NULL;
-    if (node->repair != GS_REPAIR_GRAFTING) {
-        gs_graft_free(node->graft);
-        node->graft = NULL;
-    }
-    if (node->closing > 0) {
-        gs_node_part_closed(node);
-    } else if (!node->stopping && !gs_stager_has_failed(node->stager) &&
-               (node->installed || node->set_aside || node->must_reindex || node->repair != GS_REPAIR_NONE)) {
-        node->installed = false;
-        gs_node_retry_now(node); /* nothing is wrong with the store */
-    } else if (!node->stopping) {
-        gs_node_retry_later(node);
-    }
-}
-
-static const char *why_reload(const struct gs_node *node) {
-    return node->has_cut
-               ? (node->cut.found ? "a disk that was presumed lost, or was suspended, is in use again, and the "
-                                    "events that only it has are being written again or listed"
-                                  : "a fork resolution removes part of the log")
-           : gs_stager_has_failed(node->stager)                     ? "a snapshot could not be stored"
-           : node->has_lost_state || node->repair != GS_REPAIR_NONE ? "the checkpoint is damaged"
-           : node->has_failed_redo ? "a checkpointed state cannot be brought up to date"
-           : node->must_reindex    ? "the history index is damaged"
-           : node->set_aside       ? "the other regions no longer retain the events that this region is missing"
-           : node->installed       ? "a snapshot was installed"
-           : node->core == NULL    ? "the log was repaired"
-           : gs_core_requests_reload(node->core) ? "this region's incarnation has ended during a write"
-                                                 : "a commit failed";
-}
-
-/* After a failed commit, the node discards its core and recovers as at a start. A stopping node only discards the core,
- * whose state must not be used any more. */
-void gs_node_reload(struct gs_node *node) {
-    node->has_lost_state = node->core != NULL && gs_lost_is_reloading(node->core) && gs_lost_has_state(node->core);
-    node->has_failed_redo = node->has_failed_redo || (node->core != NULL && gs_redo_has_failed(node->core));
-    if (!node->stopping) {
-        gs_log(GS_LOG_WARNING, "reload", "%s; recovering from %s", why_reload(node),
-               node->installed && node->successor != NULL ? "memory" : "the store");
-    }
-    gs_rewriter_give_up(&node->rewriter, node->gateway, GS_ESTORE);
-    node->core_waits = node->heal_refused = false;
-    node->measured.commit = 0;
-    node->reloading = true;
-    node->store_away = false;
-    uv_timer_stop(&node->timer);
-    uv_timer_stop(&node->grace);
-    if (node->core != NULL) {
-        struct gs_core_stats stats;
-        gs_core_get_stats(node->core, &stats);
-        node->snapshot_chunks += stats.snapshot_chunks;
-        node->snapshots_refused += stats.snapshots_refused;
-        node->failure = gs_failure_save(node->core);
-    }
-    gs_core_free(node->core);
-    node->core = NULL;
-    gs_view_cache_clear(gs_gateway_cache(node->gateway));
-    gs_rebuilder_forget(node->rebuilder);
-    gs_request_keeper_forget(node->requests);
-    gs_node_drop_links(node);
-    if (gs_node_has_successor(node)) {
-        return;
-    }
-    node->store_closing = true;
-    gs_remover_detach(node->remover);
-    gs_history_pool_detach(gs_gateway_history(node->gateway));
-    gs_loader_detach(node->loader);
-    gs_store_thread_stop(node->store, on_store_closed_for_reload, node);
-    node->store = NULL;
 }

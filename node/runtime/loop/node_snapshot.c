@@ -9,21 +9,6 @@
 
 #include <sodium.h>
 
-/* The links, the store's thread and those who read its past stay; only the core is another. */
-static void on_turn(uv_timer_t *timer) {
-    struct gs_node *node = timer->data;
-    if (node->stopping) {
-        return;
-    }
-    node->core = node->successor;
-    node->successor = NULL;
-    node->installed = false;
-    gs_book_keeper_begin(node->books, node->core);
-    gs_stager_load(node->stager, node->core);
-    gs_log(GS_LOG_INFO, "snapshot_taken", "continuing from the installed snapshot");
-    gs_node_begin(node);
-}
-
 static void make_successor(struct gs_node *node, const struct gs_core_install *install) {
     struct gs_core_config config = node->config.core;
     struct gs_problem problem = {0};
@@ -47,7 +32,7 @@ static int do_nothing(struct gs_store *store, void *context) {
 static void on_staged(void *context, int error) {
     struct gs_node *node = context;
     (void)error;
-    node->repair = GS_REPAIR_GRAFTING;
+    gs_recovery_record(&node->recovery, GS_ON_SNAPSHOT_STAGED);
     gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_INSTALLED}); /* the core then requests a reload */
 }
 
@@ -74,7 +59,7 @@ void gs_node_carry_out_snapshot(struct gs_node *node, struct gs_update *update) 
         }
         gs_stager_take_staged(node->stager, node->core);
     }
-    if (install != NULL && node->repair == GS_REPAIR_FETCHING) {
+    if (install != NULL && gs_recovery_has(node->recovery, GS_MARK_FETCH)) {
         prepare_graft(node, update);
         return;
     }
@@ -88,26 +73,13 @@ void gs_node_carry_out_snapshot(struct gs_node *node, struct gs_update *update) 
 
 void gs_node_on_installed(void *context, int error) {
     struct gs_node *node = context;
-    node->installed = error == 0;
-    if (error == 0 && node->core != NULL && node->successor != NULL) {
-        error = gs_core_hand_on_jobs(node->core, node->successor); /* their notes may not be on the disk yet */
+    if (error == 0) {
+        gs_recovery_record(&node->recovery, GS_ON_SNAPSHOT_INSTALLED);
     }
-    if (error != 0) {
+    /* The notes of the jobs may not be on the disk yet. */
+    if (error != 0 || (node->successor != NULL && gs_core_hand_on_jobs(node->core, node->successor) != 0)) {
         gs_core_free(node->successor);
         node->successor = NULL;
     }
-    gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_INSTALLED, .installed = node->installed ? 0 : error});
-}
-
-bool gs_node_has_successor(struct gs_node *node) {
-    if (!node->installed || node->stopping) { /* the core goes for another reason */
-        gs_core_free(node->successor);
-        node->successor = NULL;
-    }
-    if (node->successor == NULL) {
-        return false;
-    }
-    gs_loader_forget(node->loader);
-    uv_timer_start(&node->retry, on_turn, 0, 0);
-    return true;
+    gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_INSTALLED, .installed = error});
 }

@@ -58,8 +58,7 @@ static void on_lease_changed(uv_async_t *async) {
     if (lease.failure[0] != '\0') {
         gs_node_fail(node, lease.failure);
     }
-    if (lease.is_valid && !node->standby.is_taking_over && !node->stopping) {
-        node->standby.is_taking_over = true;
+    if (lease.is_valid && gs_recovery_step(&node->recovery, GS_ON_LEASE_VALID) == GS_DO_RETRY_NOW) {
         node->standby.takeover_ms = gs_mono_ms();
         /* A takeover does not end a drain. A process that found the lease taken but never renewed is a restart after a
          * crash, unless it was started before the drain. */
@@ -68,7 +67,7 @@ static void on_lease_changed(uv_async_t *async) {
         }
         gs_log(GS_LOG_INFO, "takeover", "this process holds the lease (epoch %llu) and is opening the store",
                (unsigned long long)lease.epoch);
-        gs_node_retry_now(node);
+        gs_node_act(node, GS_DO_RETRY_NOW);
     }
     (void)gs_node_may_link(node);
 }
@@ -82,7 +81,7 @@ int gs_node_stand_by(struct gs_node *node, struct gs_problem *problem) {
         return gs_problem_set(problem, GS_EIO, "", "cannot watch the lease");
     }
     node->standby.changed.data = node;
-    node->reloading = true;
+    gs_recovery_record(&node->recovery, GS_ON_STAND_BY);
     gs_transport_pause(node->transport);
     gs_lease_watch(node->config.lease, send_change, &node->standby.changed);
     return 0;
@@ -97,13 +96,13 @@ void gs_node_leave_lease(struct gs_node *node, uv_close_cb closed) {
     }
 }
 
-int gs_node_recover_with_lease(struct gs_node *node, struct gs_problem *problem) {
+int gs_node_recover_with_lease(struct gs_node *node, struct gs_store *opened, struct gs_problem *problem) {
     struct gs_lease *lease = node->config.lease;
     if (lease == NULL) {
-        return gs_node_start_store(node, problem);
+        return gs_node_start_store(node, opened, problem);
     }
     gs_lease_exempt(lease, GS_LEASE_RECOVERY);
-    int error = gs_node_start_store(node, problem);
+    int error = gs_node_start_store(node, opened, problem);
     if (error == 0 && node->standby.opened_ms == 0) {
         node->standby.opened_ms = gs_mono_ms();
     }
@@ -163,7 +162,7 @@ void gs_node_follow_status(struct gs_node *node, const struct gs_node_status *st
         gs_gateway_excuse_delays(node->gateway, EXCUSED_MS);
     }
     enum gs_role role = now.role;
-    if (role == GS_ROLE_ACTIVE || node->standby.opened_ms == 0 || node->stopping) {
+    if (role == GS_ROLE_ACTIVE || node->standby.opened_ms == 0 || gs_recovery_is_ending(node->recovery)) {
         return;
     }
     bool is_current = status->core.started && !status->core.catch_up.is_active;

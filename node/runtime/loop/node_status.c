@@ -27,12 +27,12 @@ static void publish_ends(struct gs_node *node) {
 
 void gs_node_on_status(uv_timer_t *timer) {
     struct gs_node *node = timer->data;
-    const bool was_stopping = node->stopping;
+    const bool was_stopping = gs_recovery_is_ending(node->recovery);
     bool probe_ok = node->store == NULL || gs_store_thread_check(node->store);
-    if (node->stopping && !was_stopping) {
+    if (gs_recovery_is_ending(node->recovery) && !was_stopping) {
         return; /* the store has failed */
     }
-    struct gs_node_status status = {.store_ok = probe_ok && !node->reloading && !node->store_away,
+    struct gs_node_status status = {.store_ok = probe_ok && gs_recovery_is_store_usable(node->recovery),
                                     .loop_mono_ms = gs_mono_ms(),
                                     .resident_bytes = gs_resident_bytes(),
                                     .memory_budget_bytes = node->memory.bytes};
@@ -60,8 +60,8 @@ void gs_node_on_status(uv_timer_t *timer) {
         gs_store_thread_breaker(node->store, &status.store_breaker);
         status.commits = gs_durations_read(gs_store_thread_commits(node->store));
     }
-    if (node->reloading && node->damage[0] == '\0') { /* there is none to write to until it is read again */
-        status.store_breaker.state = GS_BREAKER_OPEN;
+    if (!gs_recovery_has_core(node->recovery) && !gs_recovery_is_in(node->recovery, GS_PHASE_HEALING)) {
+        status.store_breaker.state = GS_BREAKER_OPEN; /* there is no store to write to until it is read again */
     }
     gs_disk_room_look(node->disk, &status.disk_free, &status.disk_size);
     status.backup_ms = gs_backup_watch_made_ms(node->backups);
@@ -89,7 +89,7 @@ void gs_node_on_status(uv_timer_t *timer) {
     gs_gateway_set_status(node->gateway, &status);
     gs_node_follow_status(node, &status);
     gs_node_look_after_log(node);
-    if (status.store_ok && node->store != NULL && node->core != NULL && !node->stopping) {
+    if (status.store_ok && node->store != NULL && node->core != NULL && !gs_recovery_is_ending(node->recovery)) {
         gs_sweeper_tick(&node->sweeper, node->store, status.loads.rebuilt);
         gs_verifier_tick(node->verifier);
         gs_subject_remover_tick(&node->subject_remover, node->store, node->core);

@@ -75,18 +75,17 @@ static void on_grace_over(uv_timer_t *timer) {
 
 static void on_away(void *context, bool away, bool open, const char *reason) {
     struct gs_node *node = context;
-    if (away && !node->store_away) {
+    const enum gs_recovery_action action =
+        gs_recovery_step(&node->recovery, away ? GS_ON_STORE_AWAY : GS_ON_STORE_BACK);
+    if (action == GS_DO_BEGIN_OUTAGE) {
         gs_rewriter_give_up(&node->rewriter, node->gateway, GS_ESTORE);
         gs_log(GS_LOG_ERROR, "store_away",
                "the store is unavailable: %s; reads continue, and writes are rejected until it recovers", reason);
         uv_timer_start(&node->grace, on_grace_over, OUTAGE_GRACE_MS, 0);
-    } else if (!away && node->store_away) {
+    }
+    if (action == GS_DO_END_OUTAGE) {
         gs_log(GS_LOG_INFO, "store_back", "the store is available again");
         uv_timer_stop(&node->grace);
-    }
-    bool back = !away && node->store_away;
-    node->store_away = away;
-    if (back) {
         gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_STORE_BACK});
     } else if (open && uv_is_active((uv_handle_t *)&node->grace) != 0) {
         uv_timer_stop(&node->grace);

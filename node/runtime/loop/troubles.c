@@ -67,7 +67,7 @@ static void add_switches(struct looking *looking) {
 }
 
 static void add_store(struct looking *looking, const struct gs_node_status *status) {
-    if (looking->node->needs_snapshot) {
+    if (gs_recovery_has(looking->node->recovery, GS_MARK_NEEDS_SNAPSHOT)) {
         struct gs_trouble *trouble = add(looking, "state_lost", "");
         trouble->unready = true;
         DETAIL(trouble,
