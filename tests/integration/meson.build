@@ -49,6 +49,7 @@ process_tests = [
   ['failing_jobs', files('monitoring/test_failing_jobs.py'), [], 300],
   ['packed_events', files('compatibility/test_packed_events.py'), ['NewDatabase'], 300],
   ['delivery_recovery', files('live/test_delivery_recovery.py'), [], 400],
+  ['lost_history', files('storage/test_lost_history.py'), [], 400],
   ['split_readers', files('growth/test_split_readers.py'), [], 400],
   ['shards', files('shards/test_shards.py'), [], 400],
   ['standby', files('standby/test_standby.py'), [], 300],

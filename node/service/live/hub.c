@@ -233,6 +233,7 @@ static void begin_run(struct gs_hub *hub) {
 /* Starts at the end of the log, without data about earlier changes. */
 static int begin(struct gs_hub *hub) {
     gs_journal_close(&hub->journal);
+    gs_hub_views_clear(hub->views);
     gs_recent_begin(&hub->recent, hub->tail.position);
     gs_recent_begin(&hub->unlogged, hub->tail.position);
     gs_hiding_reset(&hub->hiding, hub->tail.position);
@@ -332,6 +333,7 @@ static int begin_read(struct gs_hub *hub) {
         reset_all(hub);
     } else if (error == 0 && hub->generation != hub->tail.generation) {
         gs_journal_close(&hub->journal);
+        gs_hub_views_clear(hub->views);
         begin_run(hub); /* the core was loaded again, without its volatile aggregates */
     }
     hub->idle = hub->idle && error != 0;

@@ -42,14 +42,21 @@ struct gs_hub_views *gs_hub_views_new(void) {
     return calloc(1, sizeof(struct gs_hub_views));
 }
 
-void gs_hub_views_free(struct gs_hub_views *views) {
-    for (int i = 0; views != NULL && i < SLOTS; i++) {
+void gs_hub_views_clear(struct gs_hub_views *views) {
+    for (int i = 0; i < SLOTS; i++) {
         gs_view_release(views->current[i].view);
         gs_view_release(views->earlier[i].view);
         gs_view_release(views->readers[i].view);
         gs_buffer_close(&views->texts[i].text);
     }
-    free(views);
+    *views = (struct gs_hub_views){0};
+}
+
+void gs_hub_views_free(struct gs_hub_views *views) {
+    if (views != NULL) {
+        gs_hub_views_clear(views);
+        free(views);
+    }
 }
 
 /* After an erasure, no cached view or text is used again. The views stay allocated, because callers borrow them. */
