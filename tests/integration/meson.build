@@ -140,6 +140,7 @@ process_tests = [
   ['remedies', files('membership/test_remedies.py'), [], 300],
   ['heir', files('membership/test_heir.py'), [], 300],
   ['closing', files('membership/test_closing.py'), [], 240],
+  ['planned_closing', files('membership/test_planned_closing.py'), [], 120],
   ['return', files('membership/test_return.py'), ['Return'], 400],
   ['lost_writes', files('membership/test_lost_writes.py'), [], 240],
   ['suspension_standbys', files('membership/test_suspension_features.py'), ['Standbys'], 600],

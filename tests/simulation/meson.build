@@ -138,6 +138,14 @@ test('simulation-suspension-scenes', executable(
   include_directories: root_include,
 ), suite: 'simulation', timeout: 120)
 
+test('simulation-planned-closings', executable(
+  'test_planned_closings',
+  files('test_planned_closings.c'),
+  link_with: simulation,
+  dependencies: [core, script, test_batches, cmocka],
+  include_directories: root_include,
+), suite: 'simulation', timeout: 120)
+
 cheap_signatures = declare_dependency(sources: files('cheap_signatures.c'),
   link_args: ['-Wl,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached'])
 

@@ -1,7 +1,8 @@
 /* This node's own part in closing origins: earlier incarnations of its key, and those of regions that it inherits from.
  *
  * A proposal waits until the origin has not moved for a while, so that what is on its way still counts; nothing depends
- * on that wait but how much a closing leaves behind. A closing waits until it is proved by what is applied here. */
+ * on that wait but how much a closing leaves behind. After a planned step nothing is on its way, so there is no wait.
+ * A closing waits until it is proved by what is applied here. */
 #include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
@@ -14,6 +15,7 @@
 #include "node/core/identity/incarnation.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
+#include "node/core/peers/members.h"
 #include "node/core/peers/relay.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
@@ -80,6 +82,7 @@ static bool nobody_has(const struct gs_core *core, const gs_origin *origin, uint
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         const struct gs_peer_state *peer = gs_relay_peer(core, &trusted->key);
         if (gs_stable_counts(core, trusted) && !gs_suspension_holds(core, &trusted->key) &&
+            !gs_trust_follows(core->config.trust, &core->config.keys.public_key, &trusted->key) &&
             (peer == NULL || !peer->heard || gs_vector_seq(&peer->told, origin) > seq ||
              gs_vector_seq(&peer->known, origin) > seq)) {
             return false;
@@ -93,6 +96,18 @@ static bool may_still_move(const struct gs_core *core, const struct gs_origin_st
     uint64_t seq = gs_vector_seq(&core->origins.applied, &of->origin);
     return of->forked || core->mono_ms - of->moved_mono_ms < core->config.close_after_ms ||
            gs_closing_may_be_a_rival(core, of) || (of->waiting != NULL && !nobody_has(core, &of->origin, seq));
+}
+
+/* True if the origin of a rotated or retired key has stopped writing, and this node has all of its events that can
+ * still arrive. Its process has announced an orderly stop, or is linked and has stored its retirement. */
+static bool has_finished(const struct gs_core *core, const struct gs_origin_state *of) {
+    const uint64_t seq = gs_vector_seq(&core->origins.applied, &of->origin);
+    const struct gs_member_entry *member = gs_members_find(core, &of->key);
+    const struct gs_peer_state *link = gs_members_link(core, &of->key);
+    const bool has_stopped =
+        link != NULL ? gs_closing_has_retirement(core, link, &of->key) && gs_vector_seq(&link->told, &of->origin) <= seq
+                     : member != NULL && member->member.head.intent == GS_MEMBER_LEAVING;
+    return has_stopped && !of->forked && nobody_has(core, &of->origin, seq);
 }
 
 /* A life that began with a key after ours had taken its place: somebody has a copy of that key. Nothing of it is worth
@@ -125,7 +140,8 @@ static bool is_due(const struct gs_core *core, const struct gs_origin_state *of,
     if (gs_suspension_closes(core, &core->origins.self->origin, &of->origin) && !gs_closing_is_ended(core, &of->key)) {
         return !of->forked && (of->closing || gs_failure_peer_is_down(core, &of->key));
     }
-    return core->config.close_after_ms > 0 && (confirmed || !may_still_move(core, of) || is_stolen(core, of));
+    return core->config.close_after_ms > 0 &&
+           (confirmed || !may_still_move(core, of) || has_finished(core, of) || is_stolen(core, of));
 }
 
 /* Each step goes into a batch of its own, so that the next one's depends on it. */
@@ -165,8 +181,8 @@ static bool is_overtaken(const struct gs_core *core) {
 }
 
 /* True if somebody waits for our vote. An acknowledgement brings it; a node that has restarted may have forgotten that
- * it owes one. */
-static bool owes_vote(const struct gs_core *core) {
+ * it owes one. With `only_planned`, only the origins of rotated and retired keys count. */
+static bool owes_vote(const struct gs_core *core, bool only_planned) {
     for (uint32_t i = 0; i < core->closings->proposal_count; i++) {
         const struct gs_proposal *proposal = &core->closings->proposals[i];
         const struct gs_origin_state *by = gs_registry_find(core, &proposal->by);
@@ -176,7 +192,8 @@ static bool owes_vote(const struct gs_core *core) {
             const struct gs_origin_state *voter = gs_registry_find(core, &proposal->votes[j].by);
             voted = voter != NULL && memcmp(&voter->key, &core->origins.self->key, sizeof voter->key) == 0;
         }
-        if (!voted) {
+        const struct gs_origin_state *of = voted ? NULL : gs_registry_find(core, &proposal->of);
+        if (!voted && (!only_planned || (of != NULL && gs_closing_is_ended(core, &of->key)))) {
             return true;
         }
     }
@@ -231,9 +248,10 @@ int gs_closing_tick(struct gs_core *core, struct gs_update *update) {
         return GS_ENOMEM;
     }
     gs_takeover_review(core);
-    const bool is_urgent = gs_suspensions_open_count(core) > 0;
-    if ((is_urgent || !gs_ack_is_scheduled(core)) && owes_vote(core)) {
-        gs_ack_schedule(core, is_urgent ? 0 : core->config.ack_interval_ms);
+    if (owes_vote(core, gs_suspensions_open_count(core) == 0)) {
+        gs_ack_schedule(core, 0);
+    } else if (!gs_ack_is_scheduled(core) && owes_vote(core, false)) {
+        gs_ack_schedule(core, core->config.ack_interval_ms);
     }
     if ((core->config.close_after_ms == 0 && gs_suspensions_held_count(core) == 0) || core->mode.catching_up) {
         return 0;

@@ -83,8 +83,10 @@ class Fitness(unittest.TestCase):
         for node in (peer, a):
             node.send_signal(signal.SIGHUP)
         wait_unfit(forgotten, "lacks a key")
-        b = start_standby(add_process(a, "b", GS_KEY_FILE=key_file))
+        b = start_standby(add_process(a, "b", GS_KEY_FILE=key_file, GS_CLOSE_AFTER="3600000"))
+        ended = f"/state/gs.origin/{a.status()['origin']}"
         self.hand_over(a, b)
+        wait_for("the old key's origin is closed", lambda: "closed" in b.call("GET", ended).json.get("state", {}))
         assert_replicated("a/b", {"n": 2}, b, peer)
         wait_unfit(forgotten, "was rotated")
         start_unfit(a, "was rotated").stop()
