@@ -184,6 +184,7 @@ unit_tests = [
   ['admission', files('test_admission.c'), [runtime]],
   ['lease_policy', files('test_lease_policy.c'), [runtime]],
   ['recovery_machine', files('test_recovery_machine.c'), [runtime]],
+  ['suspicion', files('test_suspicion.c'), [runtime]],
   ['durations', files('test_durations.c'), [core]],
   ['disk_room', files('test_disk_room.c'), [runtime]],
   ['stage', files('test_stage.c'), [runtime]],

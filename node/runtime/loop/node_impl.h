@@ -30,6 +30,7 @@
 #include "node/runtime/loop/troubles.h"
 #include "node/runtime/recovery/last_run.h"
 #include "node/runtime/recovery/machine.h"
+#include "node/runtime/recovery/suspicion.h"
 #include "node/runtime/repair/evacuator.h"
 #include "node/runtime/repair/graft.h"
 #include "node/runtime/repair/healer.h"
@@ -80,11 +81,10 @@ struct gs_node {
     struct gs_verifier *verifier;
     struct gs_sweeper sweeper;
     struct gs_pruner pruner;
-    char damage[GS_PROBLEM_DETAIL_MAX];           /* why the last recovery has failed, for GS_DO_GIVE_UP */
-    struct gs_evacuator *evacuator;               /* owned, or NULL */
-    struct gs_graft *graft;                       /* owned, or NULL */
-    uint64_t reindexed_mono_ms, reindex_pause_ms; /* when a reindex was last decided, and the time until the next */
-    uint64_t reindexing_until_mono_ms;            /* the index counts as being rebuilt until then */
+    char damage[GS_PROBLEM_DETAIL_MAX]; /* why the last recovery has failed, for GS_DO_GIVE_UP */
+    struct gs_evacuator *evacuator;     /* owned, or NULL */
+    struct gs_graft *graft;             /* owned, or NULL */
+    uint64_t reindexing_until_mono_ms;  /* the index counts as being rebuilt until then */
     struct gs_stager *stager;
     struct {
         struct gs_shared *files; /* owned; for the files of old idempotency keys; NULL with an embedded store */
@@ -107,15 +107,8 @@ struct gs_node {
     struct gs_core *successor;                   /* owned; the core that begins with a snapshot, or NULL */
     struct gs_troubles troubles;
     struct gs_relatives relatives;
-    uint64_t log_healed, log_damaged; /* records, ever; now */
-    struct {
-        bool met;        /* since the log was last looked through */
-        bool unreadable; /* the database itself is damaged, where the log is … */
-        bool beside;     /* … or what stands beside it is, and is still being met */
-        bool index;      /* the history index is suspected */
-        uint64_t met_mono_ms, begun_mono_ms, looked_mono_ms, healed_mono_ms;
-        uint32_t links; /* whom was asked in vain; fewer, once one has ended */
-    } damaged;
+    uint64_t log_healed; /* records */
+    struct gs_suspicion suspicion;
     struct {
         bool is_tentative; /* nothing was written since the split, so the store can still become another shard */
         bool must_finish;  /* gs_split_finish is still to be called */
@@ -171,9 +164,11 @@ int gs_node_restore_clock(const struct gs_node_config *config, struct gs_problem
 /* Begins to carry out the requests in `controls`, if there are any. */
 void gs_node_poll_controls(struct gs_node *node);
 
-/* node_lifecycle.c */
+/* node_free.c */
 /* Reports that one of the parts counted in `closing` has closed. The last report may free the node. */
-void gs_node_part_closed(struct gs_node *node);
+void gs_node_part_closed(void *context);
+/* The same for the transport, which is not counted, so that a successor does not wait for an unreachable peer. */
+void gs_node_transport_closed(void *context);
 
 /* node_links.c */
 int gs_node_start_transport(struct gs_node *node, struct gs_problem *problem);

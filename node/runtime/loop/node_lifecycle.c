@@ -40,56 +40,8 @@ static void on_remembered(void *context, int error) {
     gs_node_step(context, &(struct gs_core_event){.type = GS_CORE_REMEMBERED, .remembered = error});
 }
 
-static void finish(struct gs_node *node) {
-    void (*closed)(void *) = node->closed;
-    void *context = node->closed_context;
-    gs_gateway_free(node->gateway);
-    gs_wake_end(&node->wake);
-    gs_healer_free(node->healer);
-    gs_sweeper_close(&node->sweeper);
-    gs_pruner_close(&node->pruner);
-    gs_subject_remover_reset(&node->subject_remover);
-    gs_evacuator_free(node->evacuator);
-    gs_graft_free(node->graft);
-    gs_stager_free(node->stager);
-    gs_purger_free(node->purger);
-    gs_sql_states_free(node->sql_states);
-    gs_remover_free(node->remover);
-    gs_note_list_close(&node->notes_before_cut);
-    gs_note_list_close(&node->early_notes);
-    free(node);
-    if (closed != NULL) {
-        closed(context);
-    }
-}
-
-void gs_node_part_closed(struct gs_node *node) {
-    if (--node->closing > 0) {
-        return;
-    }
-    gs_book_keeper_close(node->books);
-    gs_node_close_shared(node);
-    node->config.store_closed(node->config.context);
-    if (node->transport == NULL) {
-        finish(node);
-    }
-}
-
-/* The transport is not counted in `closing`, so that a successor does not wait for the link to an unreachable peer. */
-static void on_transport_closed(void *context) {
-    struct gs_node *node = context;
-    node->transport = NULL;
-    if (node->closing == 0) {
-        finish(node);
-    }
-}
-
 static void on_handle_closed(uv_handle_t *handle) {
     gs_node_part_closed(handle->data);
-}
-
-static void on_part_closed(void *context) {
-    gs_node_part_closed(context);
 }
 
 static void close_handles(struct gs_node *node) {
@@ -302,20 +254,20 @@ void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *con
     gs_troubles_close(&node->troubles);
     close_handles(node);
     gs_node_leave_lease(node, on_handle_closed);
-    gs_transport_close(node->transport, on_transport_closed, node);
+    gs_transport_close(node->transport, gs_node_transport_closed, node);
     gs_history_pool_detach(gs_gateway_history(node->gateway));
     if (node->loader != NULL) {
         gs_loader_detach(node->loader);
     }
     gs_remover_detach(node->remover);
     node->closing++;
-    gs_loader_close(node->loader, on_part_closed, node);
+    gs_loader_close(node->loader, gs_node_part_closed, node);
     if (node->store != NULL) {
         node->closing++;
-        gs_store_thread_stop(node->store, on_part_closed, node);
+        gs_store_thread_stop(node->store, gs_node_part_closed, node);
     }
     node->closing++;
-    gs_background_pool_stop(&node->jobs, on_part_closed, node);
+    gs_background_pool_stop(&node->jobs, gs_node_part_closed, node);
     gs_node_part_closed(node);
 }
 

@@ -49,7 +49,7 @@ static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_prob
 }
 
 static void forget_damage(struct gs_node *node) {
-    memset(&node->damaged, 0, sizeof node->damaged);
+    gs_suspicion_forget(&node->suspicion);
     (void)gs_history_pool_met_damage(gs_gateway_history(node->gateway));
     (void)gs_history_pool_met_index_damage(gs_gateway_history(node->gateway));
 }

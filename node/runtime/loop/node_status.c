@@ -78,9 +78,9 @@ void gs_node_on_status(uv_timer_t *timer) {
     status.frames_refused = links.closed_bad_frame;
     status.store_went_back = node->store_went_back;
     status.log_healed = node->log_healed;
-    status.log_damaged = node->log_damaged;
-    status.log_unreadable = node->damaged.unreadable;
-    status.history_damaged = node->damaged.beside;
+    status.log_damaged = node->suspicion.records;
+    status.log_unreadable = node->suspicion.findings.is_unreadable;
+    status.history_damaged = node->suspicion.findings.is_beside_log;
     status.snapshot_chunks = node->snapshot_chunks + status.core.snapshot_chunks;
     status.snapshots_refused = node->snapshots_refused + status.core.snapshots_refused;
     if (gs_node_add_lease_status(node, &status)) {

@@ -105,7 +105,8 @@ static void add_store(struct looking *looking, const struct gs_node_status *stat
         const struct gs_store_engine *engine = gs_store_engine_of(looking->node->config.database_url, NULL);
         const char *hint = engine != NULL && engine->rebuild_hint != NULL ? engine->rebuild_hint : anew;
         REMEDY(trouble, "%s",
-               looking->node->damaged.index ? "wait until the node has rebuilt the history index" : hint);
+               looking->node->suspicion.findings.is_in_index ? "wait until the node has rebuilt the history index"
+                                                             : hint);
     }
 }
 

@@ -3,9 +3,17 @@
 #include "node/base/assertion.h"
 
 #include <stddef.h>
+#include <stdint.h>
 
+#define ON(event) (UINT64_C(1) << GS_ON_##event)
 #define IN(phase) (1 << GS_PHASE_##phase)
 #define TO(phase) .moves = true, .to = GS_PHASE_##phase
+#define RELOAD(cleared) TO(CLOSING), .clear = TRANSIENT | (cleared), .action = GS_DO_RELOAD
+
+/* Sets of events. */
+#define CORE_END (ON(CORE_ENDED) | ON(CORE_SUPERSEDED))
+#define THREAD_END (ON(OPENED) | ON(CLOSED) | ON(CLOSED_UNSTAGED))
+#define SCAN_END (ON(LOG_INTACT) | ON(LOG_HEALED) | ON(LOG_DAMAGED))
 
 /* Sets of phases. */
 enum {
@@ -31,7 +39,7 @@ enum {
 
 /* A row applies in the phases `from`, if one of the marks `with` (unless that is 0) and none of `without` is set. */
 struct row {
-    enum gs_recovery_event event;
+    uint64_t events;
     unsigned from, with, without;
     bool moves;
     enum gs_recovery_phase to;
@@ -42,118 +50,99 @@ struct row {
 /* The first row that applies decides. An event without such a row cannot occur. */
 static const struct row table[] = {
     /* A start, and the attempts to open the store. */
-    {GS_ON_START, .from = IN(STARTING), TO(RECOVERING), .action = GS_DO_RECOVER},
-    {GS_ON_STAND_BY, .from = IN(STARTING), TO(STANDBY)},
-    {GS_ON_LEASE_VALID, .from = IN(STANDBY), TO(WAITING), .action = GS_DO_RETRY_NOW},
-    {GS_ON_LEASE_VALID, .from = ALWAYS & ~(IN(STARTING) | IN(RECOVERING))},
-    {GS_ON_TIMER, .from = IN(WAITING), TO(OPENING), .action = GS_DO_OPEN_STORE},
-    {GS_ON_OPENED, .from = IN(OPENING), TO(RECOVERING), .action = GS_DO_RECOVER},
-    {GS_ON_ATTEMPT_FAILED, .from = IN(OPENING) | IN(RECOVERING), TO(WAITING), .action = GS_DO_RETRY_LATER},
+    {ON(START), .from = IN(STARTING), TO(RECOVERING), .action = GS_DO_RECOVER},
+    {ON(STAND_BY), .from = IN(STARTING), TO(STANDBY)},
+    {ON(LEASE_VALID), .from = IN(STANDBY), TO(WAITING), .action = GS_DO_RETRY_NOW},
+    {ON(LEASE_VALID), .from = ALWAYS & ~(IN(STARTING) | IN(RECOVERING))},
+    {ON(TIMER), .from = IN(WAITING), TO(OPENING), .action = GS_DO_OPEN_STORE},
+    {ON(OPENED), .from = IN(OPENING), TO(RECOVERING), .action = GS_DO_RECOVER},
+    {ON(ATTEMPT_FAILED), .from = IN(OPENING) | IN(RECOVERING), TO(WAITING), .action = GS_DO_RETRY_LATER},
 
     /* A recovery. */
-    {GS_ON_LOG_CUT, .from = IN(RECOVERING), .with = GS_MARK_CUT, .clear = GS_MARK_CUT},
-    {GS_ON_LOG_SET_ASIDE, .from = IN(RECOVERING), .with = GS_MARK_SET_ASIDE, .without = GS_MARK_CUT,
+    {ON(LOG_CUT), .from = IN(RECOVERING), .with = GS_MARK_CUT, .clear = GS_MARK_CUT},
+    {ON(LOG_SET_ASIDE), .from = IN(RECOVERING), .with = GS_MARK_SET_ASIDE, .without = GS_MARK_CUT,
      .clear = GS_MARK_SET_ASIDE | REPLACING},
-    {GS_ON_STORE_ACCEPTED, .from = IN(RECOVERING), .without = LOG_WORK, .clear = GS_MARK_NEEDS_SNAPSHOT},
-    {GS_ON_INDEX_DISCARDED, .from = IN(RECOVERING), .with = GS_MARK_REINDEX, .without = LOG_WORK | NO_REPLAY,
+    {ON(STORE_ACCEPTED), .from = IN(RECOVERING), .without = LOG_WORK, .clear = GS_MARK_NEEDS_SNAPSHOT},
+    {ON(INDEX_DISCARDED), .from = IN(RECOVERING), .with = GS_MARK_REINDEX, .without = LOG_WORK | NO_REPLAY,
      .clear = GS_MARK_REINDEX},
-    {GS_ON_REPLAY_BEGUN, .from = IN(RECOVERING), .without = LOG_WORK | NO_REPLAY | GS_MARK_REINDEX,
+    {ON(REPLAY_BEGUN), .from = IN(RECOVERING), .without = LOG_WORK | NO_REPLAY | GS_MARK_REINDEX,
      .clear = GS_MARK_REREAD},
-    {GS_ON_STATES_MISSING, .from = IN(RECOVERING), .without = LOG_WORK | NO_REPLAY, .set = GS_MARK_NEEDS_SNAPSHOT},
-    {GS_ON_REPLAYED, .from = IN(RECOVERING), .with = GS_MARK_GRAFTED, .without = LOG_WORK | GS_MARK_NEEDS_SNAPSHOT,
+    {ON(STATES_MISSING), .from = IN(RECOVERING), .without = LOG_WORK | NO_REPLAY, .set = GS_MARK_NEEDS_SNAPSHOT},
+    {ON(REPLAYED), .from = IN(RECOVERING), .with = GS_MARK_GRAFTED, .without = LOG_WORK | GS_MARK_NEEDS_SNAPSHOT,
      .clear = GS_MARK_REDO | GS_MARK_GRAFTED, .action = GS_DO_FORGET_DAMAGE},
-    {GS_ON_REPLAYED, .from = IN(RECOVERING), .without = LOG_WORK | NO_REPLAY, .clear = GS_MARK_REDO},
-    {GS_ON_RECOVERED, .from = IN(RECOVERING), .with = GS_MARK_FETCH, .without = LOG_WORK | GS_MARK_NEEDS_SNAPSHOT,
+    {ON(REPLAYED), .from = IN(RECOVERING), .without = LOG_WORK | NO_REPLAY, .clear = GS_MARK_REDO},
+    {ON(RECOVERED), .from = IN(RECOVERING), .with = GS_MARK_FETCH, .without = LOG_WORK | GS_MARK_NEEDS_SNAPSHOT,
      TO(SERVING), .clear = GS_MARK_REREAD},
-    {GS_ON_RECOVERED, .from = IN(RECOVERING),
+    {ON(RECOVERED), .from = IN(RECOVERING),
      .without = LOG_WORK | GS_MARK_NEEDS_SNAPSHOT | REPLACING | GS_MARK_REINDEX | GS_MARK_REREAD | GS_MARK_REDO,
      TO(SERVING)},
-    {GS_ON_REPAIR_NEEDED, .from = IN(RECOVERING), .with = GS_MARK_GRAFT, .without = LOG_WORK, TO(GRAFTING),
+    {ON(REPAIR_NEEDED), .from = IN(RECOVERING), .with = GS_MARK_GRAFT, .without = LOG_WORK, TO(GRAFTING),
      .clear = GS_MARK_REREAD, .action = GS_DO_GRAFT},
-    {GS_ON_REPAIR_NEEDED, .from = IN(RECOVERING), .without = LOG_WORK, TO(HEALING), .clear = GS_MARK_REREAD,
+    {ON(REPAIR_NEEDED), .from = IN(RECOVERING), .without = LOG_WORK, TO(HEALING), .clear = GS_MARK_REREAD,
      .action = GS_DO_HEAL},
 
     /* The reasons for replacing a core. */
-    {GS_ON_CUT_DECIDED, .from = WITH_CORE, .set = GS_MARK_CUT},
-    {GS_ON_LEFT_BEHIND, .from = WITH_CORE, .set = GS_MARK_SET_ASIDE},
-    {GS_ON_STATE_LOST, .from = WITH_CORE, .set = GS_MARK_REREAD},
-    {GS_ON_REDO_FAILED, .from = WITH_CORE, .set = GS_MARK_REDO},
-    {GS_ON_INDEX_DAMAGED, .from = WITH_CORE, .set = GS_MARK_REINDEX, .action = GS_DO_END_CORE},
-    {GS_ON_SNAPSHOT_INSTALLED, .from = WITH_CORE, .without = NO_REPLAY, .set = GS_MARK_INSTALLED},
+    {ON(CUT_DECIDED), .from = WITH_CORE, .set = GS_MARK_CUT},
+    {ON(LEFT_BEHIND), .from = WITH_CORE, .set = GS_MARK_SET_ASIDE},
+    {ON(STATE_LOST), .from = WITH_CORE, .set = GS_MARK_REREAD},
+    {ON(REDO_FAILED), .from = WITH_CORE, .set = GS_MARK_REDO},
+    {ON(INDEX_DAMAGED), .from = WITH_CORE, .set = GS_MARK_REINDEX, .action = GS_DO_END_CORE},
+    {ON(SNAPSHOT_INSTALLED), .from = WITH_CORE, .without = NO_REPLAY, .set = GS_MARK_INSTALLED},
 
     /* The replacement. */
-    {GS_ON_CORE_SUPERSEDED, .from = IN(SERVING), .with = GS_MARK_INSTALLED, TO(SWITCHING),
+    {ON(CORE_SUPERSEDED), .from = IN(SERVING), .with = GS_MARK_INSTALLED, TO(SWITCHING),
      .clear = TRANSIENT | GS_MARK_REREAD, .action = GS_DO_SWITCH},
-    {GS_ON_TIMER, .from = IN(SWITCHING), TO(SERVING), .clear = GS_MARK_INSTALLED, .action = GS_DO_BEGIN_SUCCESSOR},
-    {GS_ON_CORE_SUPERSEDED, .from = IN(SERVING), TO(CLOSING), .clear = TRANSIENT, .action = GS_DO_RELOAD},
-    {GS_ON_CORE_ENDED, .from = IN(SERVING), TO(CLOSING), .clear = TRANSIENT, .action = GS_DO_RELOAD},
-    {GS_ON_CLOSED, .from = IN(CLOSING), .with = PLANNED, TO(WAITING), .clear = GS_MARK_INSTALLED,
+    {ON(TIMER), .from = IN(SWITCHING), TO(SERVING), .clear = GS_MARK_INSTALLED, .action = GS_DO_BEGIN_SUCCESSOR},
+    {CORE_END, .from = IN(SERVING), RELOAD(0)},
+    {ON(CLOSED), .from = IN(CLOSING), .with = PLANNED, TO(WAITING), .clear = GS_MARK_INSTALLED,
      .action = GS_DO_RETRY_NOW},
-    {GS_ON_CLOSED, .from = IN(CLOSING), TO(WAITING), .action = GS_DO_RETRY_LATER},
-    {GS_ON_CLOSED_UNSTAGED, .from = IN(CLOSING), TO(WAITING), .clear = GS_MARK_INSTALLED, .action = GS_DO_RETRY_LATER},
+    {ON(CLOSED), .from = IN(CLOSING), TO(WAITING), .action = GS_DO_RETRY_LATER},
+    {ON(CLOSED_UNSTAGED), .from = IN(CLOSING), TO(WAITING), .clear = GS_MARK_INSTALLED, .action = GS_DO_RETRY_LATER},
 
     /* An outage. */
-    {GS_ON_STORE_AWAY, .from = WITH_THREAD, .without = GS_MARK_OUTAGE, .set = GS_MARK_OUTAGE,
+    {ON(STORE_AWAY), .from = WITH_THREAD, .without = GS_MARK_OUTAGE, .set = GS_MARK_OUTAGE,
      .action = GS_DO_BEGIN_OUTAGE},
-    {GS_ON_STORE_AWAY, .from = WITH_THREAD},
-    {GS_ON_STORE_BACK, .from = WITH_THREAD, .with = GS_MARK_OUTAGE, .clear = GS_MARK_OUTAGE,
-     .action = GS_DO_END_OUTAGE},
-    {GS_ON_STORE_BACK, .from = WITH_THREAD},
+    {ON(STORE_BACK), .from = WITH_THREAD, .with = GS_MARK_OUTAGE, .clear = GS_MARK_OUTAGE, .action = GS_DO_END_OUTAGE},
+    {ON(STORE_AWAY) | ON(STORE_BACK), .from = WITH_THREAD},
 
     /* A scan of the log while a core runs. */
-    {GS_ON_SCAN_REQUESTED, .from = WITH_CORE, .set = GS_MARK_SCAN_AWAITED, .action = GS_DO_HEAL},
-    {GS_ON_SCAN_REJECTED, .from = WITH_CORE, .with = GS_MARK_SCAN_AWAITED, .set = GS_MARK_SCAN_REJECTED},
-    {GS_ON_SCAN_REJECTED, .from = WITH_HEALER},
-    {GS_ON_POLL, .from = IN(SERVING), .with = GS_MARK_SCAN_REJECTED,
+    {ON(SCAN_REQUESTED), .from = WITH_CORE, .set = GS_MARK_SCAN_AWAITED, .action = GS_DO_HEAL},
+    {ON(SCAN_REJECTED), .from = WITH_CORE, .with = GS_MARK_SCAN_AWAITED, .set = GS_MARK_SCAN_REJECTED},
+    {ON(POLL), .from = IN(SERVING), .with = GS_MARK_SCAN_REJECTED,
      .clear = GS_MARK_SCAN_AWAITED | GS_MARK_SCAN_REJECTED, .action = GS_DO_REJECT_SCAN},
-    {GS_ON_POLL, .from = WITH_THREAD},
-    {GS_ON_LOG_INTACT, .from = IN(SERVING), .clear = GS_MARK_SCAN_AWAITED, .action = GS_DO_REPORT_SCAN},
-    {GS_ON_LOG_HEALED, .from = IN(SERVING), .clear = GS_MARK_SCAN_AWAITED, .action = GS_DO_REPORT_SCAN},
-    {GS_ON_LOG_DAMAGED, .from = IN(SERVING), .clear = GS_MARK_SCAN_AWAITED, .action = GS_DO_REPORT_SCAN},
+    {ON(POLL), .from = WITH_THREAD},
+    {SCAN_END, .from = IN(SERVING), .clear = GS_MARK_SCAN_AWAITED, .action = GS_DO_REPORT_SCAN},
 
     /* A scan after a failed recovery. */
-    {GS_ON_LOG_HEALED, .from = IN(HEALING), TO(CLOSING), .clear = TRANSIENT, .action = GS_DO_RELOAD},
-    {GS_ON_LOG_INTACT, .from = IN(HEALING), .with = GS_MARK_NEEDS_SNAPSHOT, TO(EVACUATING), .action = GS_DO_EVACUATE},
-    {GS_ON_LOG_INTACT, .from = IN(HEALING), .action = GS_DO_GIVE_UP},
-    {GS_ON_LOG_DAMAGED, .from = IN(HEALING), .action = GS_DO_GIVE_UP},
-    {GS_ON_LOG_INTACT, .from = WITH_HEALER},
-    {GS_ON_LOG_HEALED, .from = WITH_HEALER},
-    {GS_ON_LOG_DAMAGED, .from = WITH_HEALER},
+    {ON(LOG_HEALED), .from = IN(HEALING), RELOAD(0)},
+    {ON(LOG_INTACT), .from = IN(HEALING), .with = GS_MARK_NEEDS_SNAPSHOT, TO(EVACUATING), .action = GS_DO_EVACUATE},
+    {SCAN_END, .from = IN(HEALING), .action = GS_DO_GIVE_UP},
+    {SCAN_END | ON(SCAN_REJECTED), .from = WITH_HEALER},
 
     /* A snapshot replaces the checkpoint. If that does not help, it replaces the log too. */
-    {GS_ON_EVACUATED, .from = IN(EVACUATING), .with = GS_MARK_GRAFTED, TO(CLOSING), .set = GS_MARK_SET_ASIDE,
-     .clear = TRANSIENT, .action = GS_DO_RELOAD},
-    {GS_ON_EVACUATED, .from = IN(EVACUATING), TO(CLOSING), .set = GS_MARK_FETCH, .clear = TRANSIENT,
-     .action = GS_DO_RELOAD},
-    {GS_ON_FETCH_BYPASSED, .from = WITH_CORE, .with = GS_MARK_FETCH, .set = ABANDONED},
-    {GS_ON_SNAPSHOT_STAGED, .from = WITH_CORE, .with = GS_MARK_FETCH, .set = GS_MARK_GRAFT, .clear = GS_MARK_FETCH},
-    {GS_ON_GRAFTED, .from = IN(GRAFTING), TO(CLOSING), .set = GS_MARK_GRAFTED,
-     .clear = TRANSIENT | GS_MARK_GRAFT | GS_MARK_NEEDS_SNAPSHOT, .action = GS_DO_RELOAD},
-    {GS_ON_GRAFT_INTERRUPTED, .from = IN(GRAFTING), TO(CLOSING),
-     .clear = TRANSIENT | GS_MARK_GRAFT | GS_MARK_NEEDS_SNAPSHOT, .action = GS_DO_RELOAD},
-    {GS_ON_GRAFT_FAILED, .from = IN(GRAFTING), TO(CLOSING), .set = GS_MARK_GRAFTED | ABANDONED,
-     .clear = TRANSIENT | GS_MARK_GRAFT, .action = GS_DO_RELOAD},
+    {ON(EVACUATED), .from = IN(EVACUATING), .with = GS_MARK_GRAFTED, .set = GS_MARK_SET_ASIDE, RELOAD(0)},
+    {ON(EVACUATED), .from = IN(EVACUATING), .set = GS_MARK_FETCH, RELOAD(0)},
+    {ON(FETCH_BYPASSED), .from = WITH_CORE, .with = GS_MARK_FETCH, .set = ABANDONED},
+    {ON(SNAPSHOT_STAGED), .from = WITH_CORE, .with = GS_MARK_FETCH, .set = GS_MARK_GRAFT, .clear = GS_MARK_FETCH},
+    {ON(GRAFTED), .from = IN(GRAFTING), .set = GS_MARK_GRAFTED, RELOAD(GS_MARK_GRAFT | GS_MARK_NEEDS_SNAPSHOT)},
+    {ON(GRAFT_INTERRUPTED), .from = IN(GRAFTING), RELOAD(GS_MARK_GRAFT | GS_MARK_NEEDS_SNAPSHOT)},
+    {ON(GRAFT_FAILED), .from = IN(GRAFTING), .set = GS_MARK_GRAFTED | ABANDONED, RELOAD(GS_MARK_GRAFT)},
 
     /* A failure. The owner stops the node some time later. */
-    {GS_ON_FAILURE, .from = ENDING},
-    {GS_ON_FAILURE, .from = IN(SERVING), TO(FAILING), .action = GS_DO_NOTIFY_OWNER},
-    {GS_ON_FAILURE, .from = IN_TRANSIT, TO(ABORTING), .action = GS_DO_NOTIFY_OWNER},
-    {GS_ON_FAILURE, .from = ALWAYS, TO(FAILED), .action = GS_DO_NOTIFY_OWNER},
-    {GS_ON_CORE_ENDED, .from = IN(FAILING), TO(ABORTING), .clear = TRANSIENT, .action = GS_DO_DISCARD_CORE},
-    {GS_ON_CORE_SUPERSEDED, .from = IN(FAILING), TO(ABORTING), .clear = TRANSIENT, .action = GS_DO_DISCARD_CORE},
+    {ON(FAILURE), .from = ENDING},
+    {ON(FAILURE), .from = IN(SERVING), TO(FAILING), .action = GS_DO_NOTIFY_OWNER},
+    {ON(FAILURE), .from = IN_TRANSIT, TO(ABORTING), .action = GS_DO_NOTIFY_OWNER},
+    {ON(FAILURE), .from = ALWAYS, TO(FAILED), .action = GS_DO_NOTIFY_OWNER},
+    {CORE_END, .from = IN(FAILING), TO(ABORTING), .clear = TRANSIENT, .action = GS_DO_DISCARD_CORE},
     /* The owner steps the core when it is notified, so the core may end within the step that reports its end. */
-    {GS_ON_CORE_ENDED, .from = IN(ABORTING)},
-    {GS_ON_TIMER, .from = IN(FAILED)},
-    {GS_ON_OPENED, .from = IN(ABORTING), TO(FAILED)},
-    {GS_ON_CLOSED, .from = IN(ABORTING), TO(FAILED)},
-    {GS_ON_CLOSED_UNSTAGED, .from = IN(ABORTING), TO(FAILED)},
+    {ON(CORE_ENDED), .from = IN(ABORTING)},
+    {ON(TIMER), .from = IN(FAILED)},
+    {THREAD_END, .from = IN(ABORTING), TO(FAILED)},
 
     /* A stop. */
-    {GS_ON_STOP, .from = IN_TRANSIT | IN(ABORTING), TO(STOPPING), .action = GS_DO_AWAIT_THREAD},
-    {GS_ON_STOP, .from = ALWAYS & ~(IN(STOPPING) | IN(STOPPED)), TO(STOPPED)},
-    {GS_ON_OPENED, .from = IN(STOPPING), TO(STOPPED), .action = GS_DO_CONTINUE_STOP},
-    {GS_ON_CLOSED, .from = IN(STOPPING), TO(STOPPED), .action = GS_DO_CONTINUE_STOP},
-    {GS_ON_CLOSED_UNSTAGED, .from = IN(STOPPING), TO(STOPPED), .action = GS_DO_CONTINUE_STOP},
+    {ON(STOP), .from = IN_TRANSIT | IN(ABORTING), TO(STOPPING), .action = GS_DO_AWAIT_THREAD},
+    {ON(STOP), .from = ALWAYS & ~(IN(STOPPING) | IN(STOPPED)), TO(STOPPED)},
+    {THREAD_END, .from = IN(STOPPING), TO(STOPPED), .action = GS_DO_CONTINUE_STOP},
 };
 
 static bool is_among(struct gs_recovery state, unsigned phases) {
@@ -162,8 +151,8 @@ static bool is_among(struct gs_recovery state, unsigned phases) {
 
 static const struct row *find_row(struct gs_recovery state, enum gs_recovery_event event) {
     for (const struct row *row = table; row < table + sizeof table / sizeof *table; row++) {
-        if (row->event == event && is_among(state, row->from) && (row->with == 0 || (state.marks & row->with) != 0) &&
-            (state.marks & row->without) == 0) {
+        if ((row->events >> event & 1) != 0 && is_among(state, row->from) &&
+            (row->with == 0 || (state.marks & row->with) != 0) && (state.marks & row->without) == 0) {
             return row;
         }
     }
