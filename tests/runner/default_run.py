@@ -29,7 +29,7 @@ FEATURES = {
 CLUSTER_TESTS = {"openapi_patterns", "expected_failures"}.union(*FEATURES.values())
 # The conventions that need no linter.
 CONVENTIONS = {"arrows", "layers", "cycles", "crdt_example", "reference", "version", "manual_links", "operations",
-               "mutants_fit", "selection", "upgrading"}
+               "mutants_fit", "selection", "upgrading", "boundary"}
 # The other suites run whole, except for the tests that depend on speed, and the longest exhaustive searches.
 OMITTED = {"json", "wake", "postgres_server", "exhaustive_list", "exhaustive_set_aw", "exhaustive_set_rw"}
 

@@ -81,6 +81,7 @@ LAYERS = {
         None,
         (PUBLIC, "gossip/", "node/base/", "node/model/", "node/store/"),
     ),
+    "recovery machine": Layer("recovery machine", PURE_LIBC, (*PURE_BASE, "node/runtime/recovery/machine.h")),
     "node": Layer("node", None, (PUBLIC, "gossip/", "node/")),
     "clients": Layer("clients", None, (PUBLIC, "clients/")),
     "tests": Layer("tests", None, ("",)),
@@ -95,6 +96,8 @@ def layer_of(path):
     """The layer that `path` belongs to; None for a place that no arrow leads to."""
     if is_transport(path):
         return LAYERS["gossip transport"]
+    if path.startswith("node/runtime/recovery/machine."):
+        return LAYERS["recovery machine"]
     if path.startswith(IMPURE_BASE):
         return LAYERS["node/base with I/O"]
     for name in ("include", "crdt", "gossip", "node/base", "node/model", "node/core", "node/script", "node/verdicts",
@@ -107,7 +110,8 @@ def layer_of(path):
 def is_pure(path):
     """No clock, socket, file, thread or randomness in these."""
     layer = layer_of(path)
-    pure = ("include", "crdt", "gossip", "node/base", "node/model", "node/core", "node/script", "node/verdicts")
+    pure = ("include", "crdt", "gossip", "node/base", "node/model", "node/core", "node/script", "node/verdicts",
+            "recovery machine")
     return layer is not None and layer.name in pure
 
 

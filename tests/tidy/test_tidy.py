@@ -455,6 +455,14 @@ class Cycles(Sample):
             done = run(os.path.join(HERE, "layers.py"), f"{self.root}/rcs.a", f"{self.root}/layers.txt")
             self.assertEqual((done.returncode, done.stdout.splitlines()[:-1]), (1, [finding]) if finding else (0, []))
 
+    def test_boundary(self):
+        self.check({"shell": ["a", "b", "outside", "own"], "own": ["a"]}, 1, "rc")
+        self.check(self.calls, 3)
+        for count, status, text in ((2, 0, "2 functions"), (1, 1, "  a\n  b\n"), (3, 1, "from 3 to 2")):
+            done = run(os.path.join(HERE, "boundary.py"), f"{self.root}/rc.a", f"{self.root}/rcs.a", str(count))
+            self.assertEqual(done.returncode, status)
+            self.assertIn(text, done.stdout)
+
     def test_a_larger_cycle_is_listed(self):
         done = self.check(self.calls, 2)
         self.assertEqual(done.returncode, 1)
