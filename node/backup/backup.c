@@ -68,6 +68,8 @@ static int look_through(const char *url, const char *folder, const struct gs_bac
         (void)gs_problem_set(problem, error, NULL, "%s", report.obstacle.detail);
     } else if (error != 0) {
         (void)gs_problem_set(problem, error, NULL, "the copy cannot be read: %s", gs_error_message(error));
+    } else if (report.lacks_key) {
+        error = gs_problem_set(problem, GS_EUNTRUSTED, NULL, GS_VERIFY_LACKS_KEY);
     }
     gs_verify_report_close(&report);
     return error;

@@ -3,29 +3,11 @@
 #include "node/backup/files.h"
 #include "node/core/recover.h"
 #include "node/model/shard_cluster.h"
+#include "node/store/log/cluster_id.h"
 
 #include <globalstate/error.h>
 
 #include <unistd.h>
-
-/* Reads the cluster id that the log signs. Fails for an empty log. */
-static int read_cluster(struct gs_history_reader *reader, gs_cluster *ret_cluster) {
-    struct gs_base base = {0};
-    struct gs_buffer bytes = {0};
-    int error = reader->methods->base(reader, &base);
-    *ret_cluster = base.cluster;
-    if (error == 0 && base.position == 0) {
-        struct gs_record record;
-        struct gs_batch_head head = {.count = 0};
-        error = reader->methods->record(reader, 1, &bytes);
-        error = error != 0 ? error : gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &record);
-        error = error != 0 ? error : gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
-        *ret_cluster = head.cluster;
-    }
-    gs_buffer_close(&bytes);
-    gs_base_close(&base);
-    return error;
-}
 
 struct gs_shard gs_backup_read_shard(struct gs_history_reader *reader, const char *cluster_name) {
     struct gs_split_state split;
@@ -34,7 +16,7 @@ struct gs_shard gs_backup_read_shard(struct gs_history_reader *reader, const cha
         return (struct gs_shard){0};
     }
     if (!gs_lineage_is_successor(&split.lineage) &&
-        (read_cluster(reader, &cluster) != 0 || !gs_shard_of_cluster(cluster_name, &cluster, &split.shard))) {
+        (gs_log_read_cluster(reader, &cluster) != 0 || !gs_shard_of_cluster(cluster_name, &cluster, &split.shard))) {
         return (struct gs_shard){0};
     }
     return split.shard.count > 0 ? split.shard : (struct gs_shard){.count = 1};

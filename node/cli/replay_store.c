@@ -6,6 +6,7 @@
 #include "node/cli/files.h"
 #include "node/cli/progress.h"
 #include "node/runtime/recovery/recovery.h"
+#include "node/runtime/recovery/store_cluster.h"
 #include "node/store/audit/copy.h"
 #include "node/store/engine.h"
 #include "node/store/split.h"
@@ -79,8 +80,8 @@ static int take_digest(struct gs_store *store, const struct gs_split_state *spli
                                     .is_successor = gs_lineage_is_successor(&split->lineage)};
     struct gs_recovery_report report;
     struct gs_core *core = NULL;
-    int error = gs_recover_cluster(store, &config.cluster);
-    if (error == 0) {
+    int error = gs_store_cluster_read(store, &config.cluster);
+    if (error == 0 || error == GS_ENOTFOUND) {
         error = gs_recover_core(store, &config, NULL, &core, &report, problem);
     }
     if (error == 0) {

@@ -6,13 +6,15 @@
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/cli/salvage_rejected.h"
+#include "node/history/verify.h"
 #include "node/model/shard_cluster.h"
-#include "node/runtime/recovery/recovery.h"
+#include "node/runtime/recovery/store_cluster.h"
 #include "node/store/engine.h"
 #include "node/store/split.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 struct task {
     const char *url, *data_dir, *cluster;
@@ -54,32 +56,30 @@ static int cut(const struct task *task, struct gs_store *store, const struct gs_
     return 0;
 }
 
-/* Finds the shard whose cluster id the log signs. With the wrong shard, every record would count as damaged. The log's
- * cluster id replaces a lost or damaged row. */
-static int find_shard(const struct task *task, struct gs_store *store, struct gs_shard *shard) {
-    gs_cluster logged;
-    struct gs_split_state split;
-    int error = gs_split_read(store, &split);
-    if (error == 0 && gs_lineage_is_successor(&split.lineage)) {
-        *shard = split.lineage.root;
-        return 0;
-    }
-    error = error == 0 && store->methods->read_shard != NULL ? store->methods->read_shard(store, shard) : error;
+/* With the wrong id, every record would count as damaged. The settings matter only if no record is intact. */
+static int find_cluster(const struct task *task, struct gs_store *store, gs_cluster *ret_cluster) {
+    struct gs_split_state split = {.stage = GS_SPLIT_NONE};
+    const char *name = task->cluster != NULL ? task->cluster : getenv("GS_CLUSTER");
+    const int error = gs_store_cluster_read(store, ret_cluster);
     if (error != GS_ENOTFOUND && error != GS_ECORRUPT) {
         return error;
     }
-    if (gs_recover_cluster(store, &logged) == 0) {
-        (void)gs_shard_of_cluster(task->cluster, &logged, shard);
+    if (gs_split_read(store, &split) != 0 || !gs_lineage_is_successor(&split.lineage)) {
+        (void)(store->methods->read_shard != NULL ? store->methods->read_shard(store, &split.shard) : 0);
     }
+    *ret_cluster =
+        gs_shard_log_cluster(name != NULL && name[0] != '\0' ? name : GS_CLUSTER_DEFAULT, split.shard, &split.lineage);
     return 0;
 }
 
 static int salvage_store(const struct task *task, struct gs_store *store) {
-    struct gs_shard shard = {0};
+    gs_cluster cluster;
     struct gs_salvage salvage = {0};
-    int error = find_shard(task, store, &shard);
-    const gs_cluster cluster = gs_shard_cluster(task->cluster, shard);
+    int error = find_cluster(task, store, &cluster);
     error = error != 0 ? error : gs_salvage_look(store, &cluster, &task->trust, &salvage);
+    if (error == GS_EUNTRUSTED) {
+        return gs_cli_fail("salvage", GS_VERIFY_LACKS_KEY);
+    }
     if (error != 0) {
         return gs_cli_fail("salvage", "cannot scan the log: %s", gs_error_message(error));
     }
@@ -104,6 +104,7 @@ static int run(struct task *task, const char *trust_file) {
     struct gs_problem problem = {0};
     struct gs_store *store = NULL;
     if (gs_trust_file_read(trust_file, &task->trust, &problem) != 0 ||
+        (task->cluster != NULL && gs_store_cluster_look(task->url, "--cluster", task->cluster, &problem) != 0) ||
         gs_store_open_existing(task->url, &store, &problem) != 0) {
         gs_trust_close(&task->trust);
         return gs_cli_fail("salvage", "%s", problem.detail);
@@ -119,12 +120,12 @@ static int run(struct task *task, const char *trust_file) {
 int gs_cli_salvage(int argc, char **argv) {
     const char *trust_file = NULL;
     const char *rejected = NULL;
-    struct task task = {.cluster = "globalstate"};
+    struct task task = {0};
     struct gs_option options[] = {
         {"store", "store, in DATABASE_URL format (required)", .value = &task.url},
         {"data-dir", "the node's GS_DATA_DIR (required)", .value = &task.data_dir},
         {"trust", "trust file (required)", .value = &trust_file},
-        {"cluster", "cluster name (default globalstate)", .value = &task.cluster},
+        {"cluster", "cluster to which the store must belong", .value = &task.cluster},
         {"yes", "truncate the log (default: only list the affected records)", .flag = &task.yes},
         {"rejected", "the batch that peers reject; it and later writes are written again", .value = &rejected},
         {0},

@@ -2,6 +2,7 @@
 
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
+#include "node/history/verify.h"
 #include "node/runtime/recovery/cut_log.h"
 
 #include <inttypes.h>
@@ -68,6 +69,9 @@ int gs_salvage_rejected(struct gs_store *store, const char *data_dir, const stru
                            directory);
     }
     error = error != 0 ? error : gs_withdraw_batches(store, yes ? &notes : NULL, trust, first, &report, aside);
+    if (error == GS_EUNTRUSTED) {
+        return gs_cli_fail("salvage", GS_VERIFY_LACKS_KEY);
+    }
     if (error == GS_EINVAL) {
         return gs_cli_fail("salvage", "another region has applied that batch, so its events must not be written again");
     }

@@ -28,12 +28,14 @@
 #include "node/runtime/health/relatives.h"
 #include "node/runtime/loop/node.h"
 #include "node/runtime/recovery/shard_settings.h"
+#include "node/runtime/recovery/store_cluster.h"
 #include "node/script/script.h"
 #include "node/service/access/payer.h"
 #include "node/service/actions/failures.h"
 #include "node/store/audit/audit.h"
 #include "node/store/cache_budget.h"
 #include "node/store/engine.h"
+#include "node/store/shared.h"
 #include "node/store/store.h"
 
 #include <errno.h>
@@ -693,11 +695,25 @@ static void expire_idle_locks(const struct gs_serve_config *config) {
     }
 }
 
+/* In a region that has standbys, the lease reports the process as unfit instead. */
+static int check_cluster(const struct gs_serve_config *config, struct gs_problem *problem) {
+    struct gs_shared *shared = NULL;
+    struct gs_shared_state state = {0};
+    struct gs_problem mismatch = {0};
+    const int error = gs_store_cluster_look(config->database_url, "GS_CLUSTER", config->cluster, &mismatch);
+    if (error != 0 && config->standby && gs_shared_open(config->database_url, GS_SHARED_OBSERVER, &shared) == 0 &&
+        shared != NULL) {
+        (void)shared->methods->read_state(shared, &state, NULL);
+        gs_shared_close(shared);
+    }
+    return error == 0 || state.in_use ? 0 : gs_problem_set(problem, error, "GS_CLUSTER", "%s", mismatch.detail);
+}
+
 static int run(struct service *service, struct gs_problem *problem) {
     limit_connections(service);
     expire_idle_locks(&service->config);
-    int error = 0;
-    if (service->config.standby) {
+    int error = check_cluster(&service->config, problem);
+    if (error == 0 && service->config.standby) {
         const struct gs_shard_settings settings = {.shard = service->config.shard, .lineage = service->config.lineage};
         service->lineage = settings.lineage;
         error = gs_lease_new(service->config.database_url, (uint32_t)service->config.lease_ms, &settings,

@@ -111,11 +111,13 @@ static int verify_reader(const char *url, struct gs_history_reader *reader, cons
         return status;
     }
     const bool is_source_intact = !has_damaged_checkpoint && !report.has_damaged_records && !report.has_damaged_states;
-    if (repairs && report.findings > 0 && is_source_intact) {
+    if (repairs && report.findings > 0 && is_source_intact && !report.lacks_key) {
         gs_verify_report_close(&report);
         return REPAIR_IS_DUE;
     }
-    if (repairs && report.findings > 0) {
+    if (report.lacks_key) {
+        (void)gs_cli_fail("verify", GS_VERIFY_LACKS_KEY);
+    } else if (repairs && report.findings > 0) {
         (void)gs_cli_fail("verify", "nothing was repaired, because the log or the checkpoint is damaged; see \"Damaged "
                                     "or lost data\" in the runbook");
     }

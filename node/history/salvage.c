@@ -41,6 +41,7 @@ static int note_region(struct look *look, const struct gs_stored_row *row) {
         gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0) {
         return 0;
     }
+    loss->is_named = loss->is_named || gs_origin_equal(&head.origin, &row->origin);
     const struct gs_trust_entry *entry = gs_trust_find_origin(look->damage.trust, &head.origin, &head.incarnation);
     if (entry != NULL) {
         memcpy(loss->region, entry->region, sizeof loss->region);
@@ -91,6 +92,15 @@ static int on_lost(void *context, const struct gs_stored_row *row) {
     return 0;
 }
 
+static bool lacks_key(const struct gs_salvage *salvage) {
+    for (uint32_t i = 0; i < salvage->loss_count; i++) {
+        if (salvage->losses[i].is_named && salvage->losses[i].region[0] == '\0') {
+            return true;
+        }
+    }
+    return false;
+}
+
 int gs_salvage_look(struct gs_store *store, const gs_cluster *cluster, const struct gs_trust *trust,
                     struct gs_salvage *ret_salvage) {
     struct gs_salvage salvage = {0};
@@ -104,6 +114,9 @@ int gs_salvage_look(struct gs_store *store, const gs_cluster *cluster, const str
         bool whole = damage->rows[i].record.length > 0; /* the next start puts it back */
         salvage.damaged += whole ? 0 : 1;
         salvage.first = !whole && salvage.first == 0 ? damage->rows[i].position : salvage.first;
+    }
+    if ((salvage.first > 0 || error == GS_ETOOBIG) && lacks_key(&salvage)) {
+        error = GS_EUNTRUSTED;
     }
     if (error == 0 && salvage.first > 0) {
         error = walk(store, salvage.first - 1, on_lost, &salvage);

@@ -15,6 +15,7 @@ struct gs_salvage_loss {
     gs_origin origin;
     char region[GS_REGION_NAME_MAX + 1]; /* empty: no sound record says */
     uint64_t first_seq, last_seq;        /* 0: none */
+    bool is_named;                       /* an intact record has this origin */
 };
 
 /* Zero-initialise; gs_salvage_close ends it. */
@@ -27,7 +28,8 @@ struct gs_salvage {
 };
 
 /* Looks through the whole log, and changes nothing. GS_EUNSUPPORTED (the engine cannot), GS_ECORRUPT (sound records
- * contradict each other), GS_ETOOBIG (more damaged than damage.h takes), GS_ESTORE, GS_EIO, GS_ENOMEM. */
+ * contradict each other), GS_ETOOBIG (more damaged than damage.h takes), GS_EUNTRUSTED (there seems to be damage, but
+ * `trust` lacks a key, without which whole records count as damaged), GS_ESTORE, GS_EIO, GS_ENOMEM. */
 int gs_salvage_look(struct gs_store *store, const gs_cluster *cluster, const struct gs_trust *trust,
                     struct gs_salvage *ret_salvage);
 

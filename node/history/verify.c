@@ -502,6 +502,7 @@ static int check_head(struct run *run, uint64_t position, const struct gs_batch_
     if (trust != NULL) {
         const struct gs_trust_entry *key = gs_trust_find_origin(trust, &head->origin, &head->incarnation);
         if (key == NULL) {
+            run->report->lacks_key = true;
             find(run, "record %" PRIu64 ": no key in the trust file belongs to its origin", position);
         } else if (position > run->trusted) {
             return check_signature(run, position, head, &key->key);

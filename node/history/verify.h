@@ -44,15 +44,19 @@ struct gs_verify_report {
     uint64_t gone;    /* records that are */
     struct gs_verify_month *dropped; /* owned; in the order of their first events here */
     uint32_t dropped_count, dropped_capacity;
-    uint64_t findings;                  /* things that are wrong */
-    bool has_damaged_records;           /* some are missing, or do not match their checksums */
-    bool has_damaged_states;            /* some checkpointed states do not match their hashes */
-    struct gs_buffer named;             /* one line each: "record 17: …" */
-    struct gs_problem obstacle;         /* set if the run failed because of its temporary file */
+    uint64_t findings;          /* things that are wrong */
+    bool lacks_key;             /* the trust file lacks the key of some records, which is a finding but no damage */
+    bool has_damaged_records;   /* some are missing, or do not match their checksums */
+    bool has_damaged_states;    /* some checkpointed states do not match their hashes */
+    struct gs_buffer named;     /* one line each: "record 17: …" */
+    struct gs_problem obstacle; /* set if the run failed because of its temporary file */
     struct gs_verified_prefix verified; /* for a later run; valid only if there are no findings */
     uint64_t verified_earlier;          /* the end of the prefix on which this run has relied, or 0 */
 };
 void gs_verify_report_close(struct gs_verify_report *report);
+
+#define GS_VERIFY_LACKS_KEY \
+    "the trust file is missing the key of a region whose batches are in the log; correct it, and repeat the command"
 
 struct gs_verify {
     const struct gs_store_engine *engine; /* of the reader */

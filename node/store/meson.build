@@ -92,6 +92,7 @@ store_lib = static_library(
     'index/version_list.c',
     'log/base.c',
     'log/chain.c',
+    'log/cluster_id.c',
     'log/damage.c',
     'log/lacking.c',
     'log/refill.c',

@@ -65,6 +65,7 @@ process_tests = [
   ['subject-index', files('compatibility/test_subject_index.py'), [], 300],
   ['privacy', files('history/test_privacy.py'), [], 120],
   ['new_machine', files('storage/test_new_machine.py'), [], 400],
+  ['wrong_settings', files('storage/test_wrong_settings.py'), [], 240],
   ['books', files('storage/test_books.py'), [], 180],
   ['disk', files('storage/test_disk.py'), [fail_fsync], 120],
   ['database_locks', files('storage/test_database_locks.py'), [], 240],

@@ -168,6 +168,11 @@ static void evacuate(struct gs_node *node) {
     }
 }
 
+/* The store may have been unavailable at the start. A standby is checked before it takes the lease. */
+static const char *unchecked_cluster(const struct gs_node *node) {
+    return node->store_name[0] == '\0' && node->config.lease == NULL ? node->config.cluster_name : NULL;
+}
+
 void gs_node_act(struct gs_node *node, enum gs_recovery_action action) {
     switch (action) {
     case GS_DO_RETRY_NOW:
@@ -177,7 +182,8 @@ void gs_node_act(struct gs_node *node, enum gs_recovery_action action) {
         retry_later(node);
         break;
     case GS_DO_OPEN_STORE:
-        if (gs_store_open_later(node->config.loop, node->config.database_url, on_opened, node) != 0) {
+        if (gs_store_open_later(node->config.loop, node->config.database_url, unchecked_cluster(node), on_opened,
+                                node) != 0) {
             report(node, GS_ON_ATTEMPT_FAILED);
         }
         break;

@@ -43,7 +43,4 @@ int gs_recover_installed(const struct gs_core_config *config, const struct gs_re
 int gs_recover_empty(const struct gs_core_config *config, const struct gs_recovery_notes *notes,
                      struct gs_core **ret_core, struct gs_problem *problem);
 
-/* The cluster that a store's first record belongs to; zeros if it is empty. GS_ECORRUPT, GS_EIO. */
-int gs_recover_cluster(struct gs_store *store, gs_cluster *ret_cluster);
-
 #endif

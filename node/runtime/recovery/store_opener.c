@@ -1,10 +1,12 @@
 #include "node/runtime/recovery/store_opener.h"
 
+#include "node/runtime/recovery/store_cluster.h"
+
 #include <stdlib.h>
 
 struct opening {
     uv_work_t work;
-    const char *url;
+    const char *url, *cluster_name;
     struct gs_store *store;
     int error;
     struct gs_problem problem;
@@ -14,7 +16,10 @@ struct opening {
 
 static void on_work(uv_work_t *work) {
     struct opening *opening = work->data;
-    opening->error = gs_store_open(opening->url, &opening->store, &opening->problem);
+    const int error = opening->cluster_name != NULL
+                          ? gs_store_cluster_look(opening->url, "GS_CLUSTER", opening->cluster_name, &opening->problem)
+                          : 0;
+    opening->error = error != 0 ? error : gs_store_open(opening->url, &opening->store, &opening->problem);
 }
 
 static void on_done(uv_work_t *work, int status) {
@@ -24,12 +29,14 @@ static void on_done(uv_work_t *work, int status) {
     free(opening);
 }
 
-int gs_store_open_later(uv_loop_t *loop, const char *url, gs_store_opened_fn opened, void *context) {
+int gs_store_open_later(uv_loop_t *loop, const char *url, const char *cluster_name, gs_store_opened_fn opened,
+                        void *context) {
     struct opening *opening = calloc(1, sizeof *opening);
     if (opening == NULL) {
         return GS_ENOMEM;
     }
     opening->url = url;
+    opening->cluster_name = cluster_name;
     opening->opened = opened;
     opening->context = context;
     opening->work.data = opening;

@@ -9,8 +9,10 @@
 /* Runs on the loop and takes ownership of the store. After an error, `store` is NULL and `problem` has the reason. */
 typedef void (*gs_store_opened_fn)(void *context, struct gs_store *store, int error, const struct gs_problem *problem);
 
-/* Opens the store at `url` on another thread. Calls `opened` once, after this function has returned, and borrows `url`
- * until then. Returns 0, GS_ENOMEM or GS_EIO. */
-int gs_store_open_later(uv_loop_t *loop, const char *url, gs_store_opened_fn opened, void *context);
+/* Opens the store at `url` on another thread. Calls `opened` once, after this function has returned, and borrows the
+ * strings until then. Unless `cluster_name` is NULL, a store of another cluster is rejected before it is migrated.
+ * Returns 0, GS_ENOMEM or GS_EIO. */
+int gs_store_open_later(uv_loop_t *loop, const char *url, const char *cluster_name, gs_store_opened_fn opened,
+                        void *context);
 
 #endif
