@@ -32,6 +32,7 @@ runtime_lib = static_library(
     'health/notify.c',
     'health/pulse.c',
     'health/relatives.c',
+    'idempotency/foreign_requests.c',
     'idempotency/key_index.c',
     'idempotency/key_indexes.c',
     'idempotency/old_requests.c',

@@ -66,6 +66,7 @@ process_tests = [
   ['privacy', files('history/test_privacy.py'), [], 120],
   ['new_machine', files('storage/test_new_machine.py'), [], 400],
   ['wrong_settings', files('storage/test_wrong_settings.py'), [], 240],
+  ['foreign_directory', files('storage/test_foreign_directory.py'), ['Current'], 400],
   ['books', files('storage/test_books.py'), [], 180],
   ['disk', files('storage/test_disk.py'), [fail_fsync], 120],
   ['database_locks', files('storage/test_database_locks.py'), [], 240],
@@ -290,6 +291,7 @@ release_tests = {
   'upgrade': [
     ['upgrade', upgrade_script, [build_root, 'FromPrevious']],
     ['admission', files('compatibility/test_admission.py'), [build_root, 'Previous']],
+    ['foreign_directory_upgrade', files('storage/test_foreign_directory.py'), ['Previous']],
     ['return_upgrade', files('membership/test_return.py'), ['Previous']],
     ['restorations_upgrade', files('compatibility/test_restorations.py'), [build_root, 'Previous']],
     ['one_key_form_upgrade', files('actions/test_one_key_form.py'), ['Release07']],

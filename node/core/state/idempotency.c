@@ -40,6 +40,15 @@ static bool still_counts(const struct gs_core *core, const struct gs_idempotency
            !gs_clocks_have_passed(core, gs_hlc_ms(entry->clock) + core->config.idempotency_ms);
 }
 
+/* An entry whose event the log lacks must not hide an older one. */
+static const struct gs_idempotency_entry *choose_stored(const struct gs_core *core,
+                                                        const struct gs_idempotency_entry *entry) {
+    while (entry != NULL && !still_counts(core, entry)) {
+        entry = entry->older;
+    }
+    return entry;
+}
+
 const struct gs_idempotency_entry *gs_idempotency_known(const struct gs_core *core, const struct gs_command *command,
                                                         uint32_t index) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
@@ -47,7 +56,7 @@ const struct gs_idempotency_entry *gs_idempotency_known(const struct gs_core *co
     const struct gs_idempotency_entry *known = key->present ? gs_idempotency_find(core, key) : NULL;
     const struct gs_idempotency_entry *recalled =
         command->request.write.recalled != NULL ? command->request.write.recalled[index] : NULL;
-    return known == NULL && recalled != NULL && still_counts(core, recalled) ? recalled : known;
+    return known != NULL ? known : choose_stored(core, recalled);
 }
 
 bool gs_idempotency_recall(const struct gs_key_files *files, struct gs_command *command, uint64_t mono_ms) {
@@ -57,8 +66,10 @@ bool gs_idempotency_recall(const struct gs_key_files *files, struct gs_command *
     for (uint32_t i = 0; i < request->count; i++) {
         const struct gs_idempotency *key = &request->writes[i].idempotency;
         const struct gs_idempotency_entry *entry = NULL;
-        if (key->present &&
-            files->find(files->context, key, request->recalled_mono_ms, true, &command->arena, &entry) != 0) {
+        /* A result replaces the previous one, so it must then cover all files. */
+        const uint64_t since_ms =
+            request->recalled != NULL && request->recalled[i] != NULL ? 0 : request->recalled_mono_ms;
+        if (key->present && files->find(files->context, key, since_ms, true, &command->arena, &entry) != 0) {
             is_complete = false;
         }
         if (entry != NULL && recalled == NULL) {
@@ -109,15 +120,16 @@ const struct gs_idempotency_entry *gs_idempotency_find_stored(const struct gs_co
     const struct gs_key_files *files = core->config.key_files;
     const struct gs_idempotency_entry *entry = NULL;
     (void)files->find(files->context, key, 0, false, arena, &entry);
-    return entry != NULL && still_counts(core, entry) ? entry : NULL;
+    return choose_stored(core, entry);
 }
 
 int gs_idempotency_search(const struct gs_core *core, const struct gs_idempotency *key, struct gs_arena *arena,
                           const struct gs_idempotency_entry **ret_entry) {
     const struct gs_key_files *files = core->config.key_files;
-    const struct gs_idempotency_entry *entry = gs_idempotency_find(core, key);
-    const int error = entry == NULL && files != NULL ? files->find(files->context, key, 0, true, arena, &entry) : 0;
-    *ret_entry = entry != NULL && still_counts(core, entry) ? entry : NULL;
+    const struct gs_idempotency_entry *known = gs_idempotency_find(core, key);
+    const struct gs_idempotency_entry *stored = NULL;
+    const int error = known == NULL && files != NULL ? files->find(files->context, key, 0, true, arena, &stored) : 0;
+    *ret_entry = known != NULL && still_counts(core, known) ? known : choose_stored(core, stored);
     return *ret_entry != NULL ? 0 : error;
 }
 

@@ -25,9 +25,10 @@ struct gs_update;
 /* The core's own access to the stored entries, for the rare cases that the lookup before a write does not cover. */
 struct gs_key_files {
     void *context;
-    /* Sets `*ret_entry` to the key's entry, in the arena, or to NULL. It may skip the files that were added before
-     * `since_mono_ms`. Unless `may_block`, it also skips what would take long. Returns 0, GS_ENOMEM, or GS_EIO
-     * if the key may have an entry that cannot be read; `*ret_entry` is then NULL unless it is newer than that one. */
+    /* Sets `*ret_entry` to the key's newest entry, in the arena, or to NULL. The others follow through `older`, because
+     * the log may lack the newest one's event. It may skip the files that were added before `since_mono_ms`. Unless
+     * `may_block`, it also skips what would take long. Returns 0, GS_ENOMEM, or GS_EIO if the key may have an entry
+     * that cannot be read; `*ret_entry` is then NULL unless it is newer than that one. */
     int (*find)(void *context, const struct gs_idempotency *key, uint64_t since_mono_ms, bool may_block,
                 struct gs_arena *arena, const struct gs_idempotency_entry **ret_entry);
     /* Appends about `count` of the newest valid entries to `out`, oldest first. Returns their number. If some
@@ -55,7 +56,10 @@ enum { GS_REQUEST_ERASED = 0xff };
 
 struct gs_idempotency_entry {
     struct gs_table_entry entry; /* key: `name` */
-    struct gs_idempotency_entry *newer;
+    union {
+        struct gs_idempotency_entry *newer; /* in the core's memory */
+        struct gs_idempotency_entry *older; /* in the result of a lookup: another entry of this key */
+    };
     uint64_t number; /* entries are numbered consecutively from 1 */
     uint32_t version_count;
     uint8_t name[20];    /* the idempotency key, then the write's big-endian index in its request */

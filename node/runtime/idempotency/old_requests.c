@@ -80,7 +80,8 @@ static int put(struct gs_old_requests *requests, const struct gs_run_name *name,
         requests->runs[at] = (struct gs_run_file){.name = *name, .flags = GS_RUN_UNCOPIED};
     }
     if (error == 0 || file != NULL) {
-        requests->runs[at].flags = (requests->runs[at].flags & (GS_RUN_UNCOPIED | GS_RUN_SUPERSEDED)) | flags;
+        requests->runs[at].flags =
+            (requests->runs[at].flags & ~(unsigned)(GS_RUN_UNREADABLE | GS_RUN_UNINDEXED)) | flags;
     }
     publish(requests);
     return file != NULL ? 0 : error;
@@ -149,8 +150,7 @@ static int find(void *context, const struct gs_idempotency *key, uint64_t since_
         error = (file->flags & GS_RUN_UNINDEXED) != 0 ? search_file(&lookup, &file->name) : 0;
     }
     pthread_rwlock_unlock(&requests->lock);
-    const struct gs_idempotency_entry *entry = error == 0 ? gs_request_search_result(&lookup.search) : NULL;
-    *ret_entry = entry != NULL && gs_hlc_ms(entry->clock) >= lookup.doubtful_ms ? entry : NULL;
+    *ret_entry = error == 0 ? gs_request_search_result(&lookup.search, lookup.doubtful_ms) : NULL;
     return error == 0 && lookup.doubtful_ms > 0 ? GS_EIO : error;
 }
 
@@ -234,6 +234,10 @@ void gs_old_requests_close(struct gs_old_requests *requests) {
 
 const struct gs_key_files *gs_old_requests_files(const struct gs_old_requests *requests) {
     return &requests->files;
+}
+
+const char *gs_old_requests_path(const struct gs_old_requests *requests) {
+    return requests->path;
 }
 
 uint32_t gs_old_requests_settle(struct gs_old_requests *requests) {
@@ -321,6 +325,14 @@ void gs_old_requests_set_superseded(struct gs_old_requests *requests, bool is_su
     }
 }
 
+bool gs_old_requests_is_expected(struct gs_old_requests *requests, const struct gs_run_name *name) {
+    pthread_rwlock_rdlock(&requests->lock);
+    const struct gs_run_file *file = find_file(requests, name);
+    const bool is_expected = file != NULL && (file->flags & GS_RUN_EXPECTED) != 0;
+    pthread_rwlock_unlock(&requests->lock);
+    return is_expected;
+}
+
 uint32_t gs_old_requests_count_unreadable(struct gs_old_requests *requests, uint64_t now_ms) {
     struct gs_run_name name = {.newest_ms = now_ms > requests->keep_ms ? now_ms - requests->keep_ms : 0};
     uint32_t count = 0;
@@ -350,7 +362,7 @@ int gs_old_requests_expect(struct gs_old_requests *requests, const struct gs_run
 void gs_old_requests_write_list(struct gs_old_requests *requests, uint32_t newest, struct gs_buffer *out) {
     pthread_rwlock_rdlock(&requests->lock);
     for (uint32_t i = 0; i < requests->count; i++) {
-        const unsigned flags = requests->runs[i].flags;
+        const unsigned flags = requests->runs[i].flags & ~(unsigned)GS_RUN_EXPECTED;
         if (newest == UINT32_MAX || (flags & GS_RUN_UNREADABLE) != 0 || (flags == 0 && requests->count - i <= newest)) {
             gs_write_uint(out, requests->runs[i].name.newest_ms);
             gs_write_uint(out, requests->runs[i].name.number);
@@ -376,6 +388,9 @@ int gs_old_requests_read_list(struct gs_old_requests *requests, struct gs_slice 
     int error = 0;
     gs_reader_init(&reader, list.bytes, list.length);
     reader.nodes_left = UINT32_MAX;
+    for (struct gs_run_name name = {0}; gs_old_requests_next(requests, GS_RUN_EXPECTED, &name);) {
+        (void)change_flags(requests, &name, GS_RUN_EXPECTED, false);
+    }
     while (error == 0 && reader.at < reader.end) {
         struct gs_run_name name = {.newest_ms = gs_read_uint(&reader)};
         name.number = gs_read_uint(&reader);
@@ -383,6 +398,7 @@ int gs_old_requests_read_list(struct gs_old_requests *requests, struct gs_slice 
         error = reader.error != 0 || name.newest_ms < superseded_ms
                     ? reader.error
                     : gs_old_requests_expect(requests, &name, is_suspect);
+        (void)change_flags(requests, &name, GS_RUN_EXPECTED, true);
     }
     return error;
 }

@@ -28,16 +28,19 @@ void gs_old_requests_close(struct gs_old_requests *requests);
 int gs_old_requests_add(struct gs_old_requests *requests, struct gs_slice entries);
 /* Returns the core's access to the files, which is valid until they are closed. */
 const struct gs_key_files *gs_old_requests_files(const struct gs_old_requests *requests);
+const char *gs_old_requests_path(const struct gs_old_requests *requests);
 /* As gs_key_indexes_settle. */
 uint32_t gs_old_requests_settle(struct gs_old_requests *requests);
 
 /* Advances `*name` to the next file that has all of `flags` (enum gs_run_flag). Returns false if there is none. A walk
- * begins with a zeroed name. This function and the next four do not wait for the disk. */
+ * begins with a zeroed name. This function and the next five do not wait for the disk. */
 bool gs_old_requests_next(struct gs_old_requests *requests, unsigned flags, struct gs_run_name *name);
 /* Sets or clears GS_RUN_UNCOPIED. Returns false if the set lacks the file. */
 bool gs_old_requests_set_copied(struct gs_old_requests *requests, const struct gs_run_name *name, bool is_copied);
 /* Sets or clears GS_RUN_SUPERSEDED for all present files. */
 void gs_old_requests_set_superseded(struct gs_old_requests *requests, bool is_superseded);
+/* True if the file is marked GS_RUN_EXPECTED. */
+bool gs_old_requests_is_expected(struct gs_old_requests *requests, const struct gs_run_name *name);
 /* Returns the number of unreadable files whose keys have not expired at `now_ms`. */
 uint32_t gs_old_requests_count_unreadable(struct gs_old_requests *requests, uint64_t now_ms);
 /* Returns the expiry threshold: files that had only older keys have been removed. */

@@ -1,7 +1,8 @@
 /* Copies the files of old idempotency keys (old_requests.h) between a folder and the shared tables of the database.
  *
  * A file never changes and has a unique name, and the core validates each key that is found in a file against the log.
- * The union of the files on both sides is therefore correct, whatever the age of the folder.
+ * The union of the files on both sides is therefore correct, whatever the age of the folder. The files of another log
+ * are set aside before an upload (foreign_requests.h).
  *
  * The functions block. They return 0, GS_ESTORE, GS_EIO or GS_ENOMEM, and fill in `problem`, which may be NULL. */
 #ifndef GS_NODE_RUNTIME_IDEMPOTENCY_REQUEST_COPIES_H

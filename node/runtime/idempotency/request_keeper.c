@@ -2,6 +2,7 @@
 
 #include "node/base/system/job_health.h"
 #include "node/base/system/log.h"
+#include "node/runtime/idempotency/foreign_requests.h"
 #include "node/runtime/idempotency/request_copies.h"
 
 #include <stdlib.h>
@@ -27,6 +28,7 @@ static void step(void *context) {
     const struct gs_slice entries = gs_slice_make(keeper->entries.bytes, keeper->entries.length);
     keeper->error = entries.length > 0 ? gs_old_requests_add(keeper->requests, entries) : 0;
     gs_buffer_close(&keeper->entries);
+    gs_foreign_requests_expire(keeper->requests);
     if (keeper->error == 0 && keeper->shared != NULL) {
         keeper->error = gs_request_copies_push(keeper->requests, keeper->shared, &keeper->problem);
     }

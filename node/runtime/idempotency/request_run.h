@@ -26,7 +26,8 @@ enum gs_run_flag {
     GS_RUN_UNREADABLE = 1, /* a read has failed, and the whole file has not been verified since */
     GS_RUN_UNINDEXED = 2,  /* it is unreadable and no index covers it, so it may have any key */
     GS_RUN_UNCOPIED = 4,   /* the database is not known to have it */
-    GS_RUN_SUPERSEDED = 8  /* a replay of the whole log is storing its valid keys again */
+    GS_RUN_SUPERSEDED = 8, /* a replay of the whole log is storing its valid keys again */
+    GS_RUN_EXPECTED = 16   /* the list that was read last has it */
 };
 
 /* A file that should exist. */

@@ -28,7 +28,7 @@ static int add_found(void *context, struct gs_slice bytes) {
     struct gs_idempotency_entry *entry = NULL;
     const int error = decode(bytes, search->arena, &entry);
     if (entry != NULL && memcmp(entry->name, search->name, sizeof entry->name) == 0) {
-        entry->newer = search->found;
+        entry->older = search->found;
         search->found = entry;
     }
     return error;
@@ -55,16 +55,38 @@ static uint64_t identify(const struct gs_idempotency_entry *entry) {
            (is_revocation(entry) ? entry->versions[0] : entry->clock);
 }
 
-const struct gs_idempotency_entry *gs_request_search_result(const struct gs_request_search *search) {
-    const struct gs_idempotency_entry *newest = NULL;
-    for (const struct gs_idempotency_entry *entry = search->found; entry != NULL; entry = entry->newer) {
-        bool counts = newest == NULL || entry->clock > newest->clock;
-        for (const struct gs_idempotency_entry *other = search->found; counts && other != NULL; other = other->newer) {
-            counts = !is_revocation(other) || identify(other) != identify(entry);
-        }
-        newest = counts ? entry : newest;
+static bool is_revoked_by(const struct gs_idempotency_entry *revocation, const struct gs_idempotency_entry *entry) {
+    while (revocation != NULL && identify(revocation) != identify(entry)) {
+        revocation = revocation->older;
     }
-    return newest;
+    return revocation != NULL;
+}
+
+/* Moves the first entry of `*from` to its place in `*to`, which is sorted with the newest first. */
+static void move_entry(struct gs_idempotency_entry **from, struct gs_idempotency_entry **to) {
+    struct gs_idempotency_entry *entry = *from;
+    *from = entry->older;
+    while (*to != NULL && (*to)->clock >= entry->clock) {
+        to = &(*to)->older;
+    }
+    entry->older = *to;
+    *to = entry;
+}
+
+const struct gs_idempotency_entry *gs_request_search_result(struct gs_request_search *search, uint64_t since_ms) {
+    struct gs_idempotency_entry *entries = NULL;
+    struct gs_idempotency_entry *revocations = NULL;
+    while (search->found != NULL) {
+        move_entry(&search->found, is_revocation(search->found) ? &revocations : &entries);
+    }
+    for (struct gs_idempotency_entry **at = &entries; *at != NULL;) {
+        if (gs_hlc_ms((*at)->clock) < since_ms || is_revoked_by(revocations, *at)) {
+            *at = (*at)->older;
+        } else {
+            at = &(*at)->older;
+        }
+    }
+    return entries;
 }
 
 enum { ENOUGH = 1 };

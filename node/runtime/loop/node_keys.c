@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
 #include "node/runtime/health/notify.h"
+#include "node/runtime/idempotency/foreign_requests.h"
 #include "node/runtime/loop/node_impl.h"
 
 enum {
@@ -81,9 +82,12 @@ int gs_node_check_keys(struct gs_node *node, struct gs_store *store, struct gs_p
     struct gs_buffer list = {0};
     int error = gs_note_rows_read(store, GS_NOTE_KEY_FILES, &list, problem);
     node->keys.has_list = error == 0;
-    error = error != 0 ? error : gs_old_requests_read_list(requests, gs_slice_make(list.bytes, list.length));
+    error = error != 0 && error != GS_ENOTFOUND
+                ? error
+                : gs_old_requests_read_list(requests, gs_slice_make(list.bytes, list.length));
     gs_buffer_close(&list);
-    error = error != 0 && error != GS_ENOTFOUND ? error : gs_request_repair_run(&node->keys.repair, problem);
+    error = error != 0 ? error : gs_foreign_requests_sort(requests, store, problem);
+    error = error != 0 ? error : gs_request_repair_run(&node->keys.repair, problem);
     const bool lacks_keys = error == 0 && gs_old_requests_count_unreadable(requests, gs_wall_ms()) > 0;
     /* The checkpoint may only be discarded if the whole log can be read. */
     node->keys.is_rebuilding = lacks_keys && store->log_base.position == 0 && store->methods->forget_kept != NULL &&

@@ -4,6 +4,7 @@
 #include "node/base/system/log.h"
 #include "node/core/cold/lost.h"
 #include "node/core/snapshot/confirmation.h"
+#include "node/runtime/idempotency/foreign_requests.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/recovery.h"
 
@@ -16,6 +17,7 @@ static void make_successor(struct gs_node *node, const struct gs_core_install *i
         .visit = gs_node_visit_early_notes, .remember = gs_node_remember, .context = node};
     randombytes_buf(config.seed, sizeof config.seed);
     config.now_ms = gs_wall_ms();
+    gs_foreign_requests_reclaim(node->keys.repair.requests, &install->heads);
     int error =
         gs_recover_installed(&config, &notes, install, gs_stager_staged(node->stager), &node->successor, &problem);
     (void)gs_node_list_keys(node); /* the next file is listed with all others */
