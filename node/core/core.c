@@ -161,6 +161,9 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
     case GS_CORE_STORE_BACK:
         gs_away_end(core);
         return 0;
+    case GS_CORE_STORE_LOST:
+        core->mode.must_reload = true;
+        return 0;
     case GS_CORE_LOG_READ:
         return gs_sync_log_read(core, event, update);
     case GS_CORE_REBUILT:

@@ -3,9 +3,12 @@
  *     gs_core_step(core, event, update)
  *
  * Events bring time, commands, messages and storage completions in; the update says what to store, send, answer and
- * publish, and when to call again. No callback leaves the core; it reads no clock and draws no entropy (a seeded
- * generator is part of it); it does no I/O. The same code runs under libuv in `globalstate serve` and under virtual
- * time in tests/simulation. One thread owns a core.
+ * publish, and when to call again. The core makes no system call and draws no entropy (a seeded generator is part of
+ * it). A step can call six optional callbacks of the shell. Two may block on the disk: `fetch` reads an evicted state,
+ * and `key_files` reads old idempotency keys. `busy_us` reads processor time, and the payer (node/model/payer.h) limits
+ * the timers of players. The observers of calls and of external indexes only receive reports. Between steps, the shell
+ * also calls functions from the headers of the core's folders (node/runtime/README.md). The same code runs under libuv
+ * in `globalstate serve` and under virtual time in tests/simulation. One thread owns a core.
  *
  * Order of life: gs_core_new → NOTE (every stored note), RESTORE (what was kept, if anything) and RECOVER (every stored
  * record, in log order, or those after what was kept) → START → anything.
@@ -132,8 +135,10 @@ struct gs_core_config {
     /* What an earlier run on this machine has noted; a start that goes on from there needs nobody's answer. */
     bool has_numbered;
     struct gs_numbered numbered;
-    struct gs_store_witness witness; /* the same evidence from the database, for a region with standbys */
-    bool has_standbys;               /* another process may have replaced this one (identity/instances.c) */
+    struct gs_last_write last_write;
+    struct gs_store_witness witness; /* the same evidence from the database */
+    bool has_standbys;               /* a standby continues what this process leaves unfinished */
+    bool has_server;                 /* a process on another machine can take over the store (identity/instances.c) */
     uint64_t run;                    /* identifies the process, which may make several cores; at most INT64_MAX */
     /* A restart ends this region's drain: one that another process began before this time. 0: none is ended. */
     uint64_t recalls_drains_before_ms;
@@ -162,6 +167,7 @@ enum gs_core_event_type {
     GS_CORE_LOG_READ,   /* the answer to update.log_reads */
     GS_CORE_STORE_AWAY, /* the commit in flight is late: who waits is told so, and writes are refused */
     GS_CORE_STORE_BACK, /* … and STORED comes after all */
+    GS_CORE_STORE_LOST, /* the store has lost what it acknowledged; the core ends its commands and asks for a reload */
     GS_CORE_KEPT,       /* a keep is written, or failed: then the next one has it all */
     GS_CORE_REMEMBERED, /* the answer to update.requests */
     GS_CORE_REBUILT,    /* the answer to update.rebuilds */
@@ -434,11 +440,12 @@ struct gs_suspension_stats {
 struct gs_core_stats {
     uint32_t waiting[GS_WAIT_REASON_COUNT]; /* the commands in the wait queue, by reason */
 
-    bool started;               /* START was given and the wait for peers is over: writes are taken */
-    uint64_t events_local;      /* accepted from clients */
-    uint64_t checks_failed;     /* writes that were refused because the check of a type failed */
-    uint64_t events_remote;     /* applied from peers */
-    uint64_t batches_refused;   /* signature, chain, cluster, form */
+    bool started;             /* START was given and the wait for peers is over: writes are taken */
+    bool store_went_back;     /* START found that the log has lost events of this node, and no operator removed them */
+    uint64_t events_local;    /* accepted from clients */
+    uint64_t checks_failed;   /* writes that were refused because the check of a type failed */
+    uint64_t events_remote;   /* applied from peers */
+    uint64_t batches_refused; /* signature, chain, cluster, form */
     uint64_t batches_duplicate; /* received although already there */
     uint64_t batches_held;      /* validly signed but not to be applied: skew, claims */
     uint64_t held;              /* now, in quarantine */

@@ -104,6 +104,7 @@ core_lib = static_library(
     'identity/absent.c',
     'identity/accessors.c',
     'identity/catch_up.c',
+    'identity/evidence.c',
     'identity/incarnation.c',
     'identity/instances.c',
     'identity/numbered.c',

@@ -11,8 +11,8 @@
 #include "node/core/forks/forks.h"
 #include "node/core/forks/lost_copies.h"
 #include "node/core/identity/catch_up.h"
+#include "node/core/identity/evidence.h"
 #include "node/core/identity/incarnation.h"
-#include "node/core/identity/numbered.h"
 #include "node/core/identity/start.h"
 #include "node/core/jobs/jobs.h"
 #include "node/core/log/base.h"
@@ -279,35 +279,31 @@ int gs_core_note_self(struct gs_core *core, struct gs_update *update) {
     return gs_update_note(update, GS_NOTE_SELF, &bytes);
 }
 
-/* The newest incarnation of our key is only ours to go on with if this disk remembers that it began it: else it is the
- * life of a clone, or of a disk that was lost, and numbers of it may be where we cannot look. What this machine has
- * noted of an earlier run says as much. */
-static bool may_go_on(const struct gs_core *core) {
-    bool moved = is_named(&core->incarnation->noted_machine) && is_named(&core->config.machine) &&
-                 !gs_instance_equal(&core->incarnation->noted_machine, &core->config.machine);
-    bool noted =
-        !moved && core->incarnation->has_noted && core->origins.self != NULL &&
-        memcmp(&core->incarnation->noted, &core->origins.self->incarnation, sizeof core->incarnation->noted) == 0;
-    /* Another machine may have continued the incarnation, so only the witness counts once there is one. */
-    bool ours = core->start->is_witnessed || (noted && core->config.witness.state == GS_STORE_WITNESS_NONE);
-    return ours && !core->origins.self->forked && gs_decision_find(core, &core->origins.self->origin) == NULL &&
-           !gs_closing_begun(core, &core->origins.self->origin);
+/* True if the other regions end the incarnation, whatever the evidence says about the log. */
+static bool is_ending(const struct gs_core *core) {
+    const struct gs_origin_state *self = core->origins.self;
+    return self != NULL && (gs_decision_find(core, &self->origin) != NULL || gs_closing_begun(core, &self->origin));
 }
 
-static bool is_witnessed(const struct gs_core *core) {
-    const struct gs_store_witness *witness = &core->config.witness;
-    if (witness->state == GS_STORE_WITNESS_VALID) {
-        return core->origins.self != NULL && gs_origin_equal(&core->origins.self->origin, &witness->origin);
+static int begin_anew(struct gs_core *core, enum gs_verdict verdict) {
+    const bool lost = core->config.lost.seq > 0;
+    const gs_incarnation *lacking = gs_evidence_find_loss(core);
+    if (!lost && verdict == GS_VERDICT_CONFIRMABLE && !is_ending(core) && gs_confirm_remember(core) != 0) {
+        return GS_ENOMEM;
     }
-    return core->config.has_numbered && gs_numbered_vouches(core, &core->config.numbered);
-}
-
-/* True if the incarnation ends only because the database server was restarted while no process was active. */
-static bool may_be_confirmed(const struct gs_core *core) {
-    const struct gs_store_witness *witness = &core->config.witness;
-    return witness->state == GS_STORE_WITNESS_RESTARTED && core->origins.self != NULL &&
-           gs_origin_equal(&core->origins.self->origin, &witness->origin) &&
-           gs_decision_find(core, &witness->origin) == NULL && !gs_closing_begun(core, &witness->origin);
+    if (lacking != NULL) {
+        gs_start_note_incarnation(core, lacking);
+    }
+    core->stats.store_went_back = verdict == GS_VERDICT_WENT_BACK && !lost && !is_ending(core) &&
+                                  !core->start->is_restored && !gs_import_has_work(core);
+    core->start->asks_reachable = false;
+    core->origins.self = NULL;
+    core->mode.waiting_for_peers = lost;
+    core->start->deadline_mono_ms = core->mono_ms + GS_CORE_LOST_WAIT_MS;
+    if (!lost) {
+        gs_start_ask_clocks(core);
+    }
+    return gs_core_reincarnate(core);
 }
 
 int gs_core_start(struct gs_core *core) {
@@ -334,7 +330,11 @@ int gs_core_start(struct gs_core *core) {
         return error;
     }
     core->origins.self = find_self(core);
-    core->start->is_witnessed = is_witnessed(core);
+    const enum gs_verdict verdict = gs_evidence_weigh(core);
+    core->start->is_witnessed = verdict == GS_VERDICT_COMPLETE || verdict == GS_VERDICT_LIKELY;
+    core->start->asks_reachable = verdict == GS_VERDICT_LIKELY;
+    core->start->is_new_machine = verdict == GS_VERDICT_LIKELY &&
+                                  !(core->config.has_numbered && gs_numbered_vouches(core, &core->config.numbered));
     /* An empty disk waits its moment for a first word on any machine: that says which types have homes, too. */
     core->clocks->right_step_ms =
         core->config.has_numbered && core->origins.applied.count > 0 ? core->config.numbered.right_step_ms : 0;
@@ -343,20 +343,11 @@ int gs_core_start(struct gs_core *core) {
     for (uint32_t i = 0; i < core->origins.count; i++) {
         core->origins.list[i]->moved_mono_ms = core->mono_ms;
     }
-    bool lost = core->config.lost.seq > 0;
-    if (lost || !may_go_on(core)) {
-        if (!lost && may_be_confirmed(core) && gs_confirm_remember(core) != 0) {
-            return GS_ENOMEM;
-        }
-        core->origins.self = NULL;
-        core->mode.waiting_for_peers = lost;
-        core->start->deadline_mono_ms = core->mono_ms + GS_CORE_LOST_WAIT_MS;
-        if (!lost) {
-            gs_start_ask_clocks(core);
-        }
-        return gs_core_reincarnate(core);
+    const bool may_go_on = core->start->is_witnessed || verdict == GS_VERDICT_ASK_ALL;
+    if (core->config.lost.seq > 0 || !may_go_on || core->origins.self->forked || is_ending(core)) {
+        return begin_anew(core, verdict);
     }
-    /* A region that no longer has standbys needs the note in place of the witness. */
+    /* The witness is void after a restart of the database, and the note then takes its place. */
     core->incarnation->must_note = core->config.witness.state == GS_STORE_WITNESS_VALID ||
                                    (core->incarnation->has_noted && is_named(&core->config.machine) &&
                                     !gs_instance_equal(&core->incarnation->noted_machine, &core->config.machine));

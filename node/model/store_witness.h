@@ -1,5 +1,6 @@
-/* The witness in the database: evidence that lets a standby continue its predecessor's origin without asking the other
- * regions. It replaces the record on tmpfs (node/core/identity/numbered.h), which only one machine can read.
+/* The witness in the database: evidence that lets a process on any machine continue its predecessor's origin, even if
+ * other regions are unreachable. With standbys it is the only evidence. Without them it adds to what the machine has
+ * recorded (node/core/identity/evidence.h).
  *
  * A process may continue an origin only if its log has every batch of that origin that exists anywhere. Otherwise it
  * would sign a second batch with the same sequence number. A valid witness establishes this as follows:
@@ -13,29 +14,31 @@
  *    database, the running process therefore renews the witness for the new primary, unless commits are missing there.
  * 4. A successor reads the witness and the log after it has raised the epoch, so no predecessor can commit later.
  *
- * By induction over the active processes, the log under a valid witness is complete. The argument assumes that a server
- * which the region has left does not confirm commits again without a restart, and that nobody deletes rows of the log
- * by hand. If either happens, the other regions detect the fork. */
+ * By induction over the active processes, the log under a valid witness is complete. The argument assumes that the
+ * region does not return to a database that it has left, unless the server has restarted, and that nobody deletes rows
+ * of the log by hand. If either happens, the machine's own records or the other regions detect it. */
 #ifndef GS_NODE_MODEL_STORE_WITNESS_H
 #define GS_NODE_MODEL_STORE_WITNESS_H
 
 #include "gossip/identity.h"
 
 enum gs_store_witness_state {
-    /* the database never had a witness (evidence that its log is complete), so the rules for a node without standbys
-     * apply */
+    /* The database has no witness, or the role may not identify the server. */
     GS_STORE_WITNESS_NONE,
     GS_STORE_WITNESS_VALID, /* the log has every batch of `origin` */
     GS_STORE_WITNESS_VOID,  /* the log may be incomplete */
     /* The log may be incomplete, but only because the database server's start time has changed. A restart is
-     * indistinguishable from a promoted replica or a copy of the files, so the node stops writing under `origin`. An
-     * operator may confirm that the log is complete (node/core/closing/confirm.h). */
+     * indistinguishable from a promoted replica or a copy of the files. With standbys, the node therefore stops writing
+     * under `origin`, and an operator may confirm that the log is complete (node/core/closing/confirm.h). */
     GS_STORE_WITNESS_RESTARTED
 };
 
 struct gs_store_witness {
     enum gs_store_witness_state state;
     gs_origin origin;
+    /* 0 if a process with standbys wrote the witness. Otherwise the id of the writer's data directory. */
+    uint64_t directory;
+    bool is_revoked; /* this program has shortened the log or found it shortened, and `origin` is not set */
 };
 
 #endif

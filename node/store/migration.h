@@ -18,5 +18,7 @@ extern const size_t gs_postgresql_migration_count;
 
 /* The `field` of gs_store_open's problem if another session's lock has blocked a migration. The error is GS_ESTORE. */
 #define GS_MIGRATION_BLOCKED "migration"
+/* The same if the error is GS_EBUSY, and the lock is known to belong to another process than this one. */
+#define GS_STORE_TAKEN "taken"
 
 #endif

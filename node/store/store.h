@@ -182,12 +182,13 @@ struct gs_store_methods {
     int (*watch)(struct gs_store *store);
 
     /* NULL (both) if the engine has no shared tables (shared.h). `*ret_is_shared` tells whether the region has
-     * standbys; otherwise there is no witness. GS_ESTORE, GS_EIO, and the final errors of `append`. */
+     * standbys. GS_EUNSUPPORTED: it has none, and the role may not identify the server, so no witness can be set.
+     * GS_ESTORE, GS_EIO, and the final errors of `append`. */
     int (*read_witness)(struct gs_store *store, bool *ret_is_shared, struct gs_store_witness *ret_witness);
-    /* Makes the store maintain a witness for `origin`, whose log the caller has found complete. The store writes it
-     * before the next append or probe, and again after each reconnection that finds all acknowledged commits. It does
-     * not block, and any thread may call it. */
-    void (*set_witness)(struct gs_store *store, const gs_origin *origin);
+    /* Makes the store maintain a witness for `origin`, whose log the caller has found complete. `directory` is as in
+     * gs_store_witness. The store writes the witness before the next append or probe, and again after each reconnection
+     * that finds all acknowledged commits. It does not block, and any thread may call it. */
+    void (*set_witness)(struct gs_store *store, const gs_origin *origin, uint64_t directory);
 
     /* NULL (both) if the engine writes nothing to a disk. The shard that the store belongs to, which is zeroed for a
      * deployment without shards. GS_ENOTFOUND if none is recorded. GS_ESTORE, GS_EIO, GS_ECORRUPT. */

@@ -67,6 +67,7 @@ process_tests = [
   ['new_machine', files('storage/test_new_machine.py'), [], 400],
   ['wrong_settings', files('storage/test_wrong_settings.py'), [], 240],
   ['foreign_directory', files('storage/test_foreign_directory.py'), ['Current'], 400],
+  ['going_back', files('storage/test_going_back.py'), [], 400],
   ['books', files('storage/test_books.py'), [], 180],
   ['disk', files('storage/test_disk.py'), [fail_fsync], 120],
   ['database_locks', files('storage/test_database_locks.py'), [], 240],

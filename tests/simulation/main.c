@@ -568,8 +568,7 @@ static bool read_options(int argc, char **argv, struct options *options) {
             return false;
         }
     }
-    const bool combines =
-        (sim_options_pinned() & ~(offered_options(options->kind) | SIM_OPTION_SHARING | SIM_OPTION_STRICT)) == 0;
+    const bool combines = (sim_options_pinned() & ~(offered_options(options->kind) | SIM_OPTIONS_UNDRAWN)) == 0;
     return combines && options->jobs >= 1 && options->jobs <= JOBS_MAX;
 }
 

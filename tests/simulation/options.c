@@ -12,11 +12,14 @@ static const struct {
     const char *name;
     uint32_t options;
 } names[] = {
-    {"shipped", SIM_OPTIONS_SHIPPED},  {"catch-up", SIM_OPTION_CATCH_UP}, {"redo", SIM_OPTION_REDO},
-    {"queues", SIM_OPTION_QUEUES},     {"aside", SIM_OPTION_ASIDE},       {"newest", SIM_OPTION_NEWEST},
-    {"dials", SIM_OPTION_DIALS},       {"cold", SIM_OPTION_COLD},         {"closed", SIM_OPTION_CLOSED},
-    {"standbys", SIM_OPTION_STANDBYS}, {"drains", SIM_OPTION_DRAINS},     {"sharing", SIM_OPTION_SHARING},
-    {"strict", SIM_OPTION_STRICT},     {"staged", SIM_OPTION_STAGED},     {"none", 0},
+    {"shipped", SIM_OPTIONS_SHIPPED},  {"catch-up", SIM_OPTION_CATCH_UP},
+    {"redo", SIM_OPTION_REDO},         {"queues", SIM_OPTION_QUEUES},
+    {"aside", SIM_OPTION_ASIDE},       {"newest", SIM_OPTION_NEWEST},
+    {"dials", SIM_OPTION_DIALS},       {"cold", SIM_OPTION_COLD},
+    {"closed", SIM_OPTION_CLOSED},     {"standbys", SIM_OPTION_STANDBYS},
+    {"drains", SIM_OPTION_DRAINS},     {"sharing", SIM_OPTION_SHARING},
+    {"strict", SIM_OPTION_STRICT},     {"staged", SIM_OPTION_STAGED},
+    {"database", SIM_OPTION_DATABASE}, {"none", 0},
 };
 
 static bool is_pinned;
@@ -102,7 +105,7 @@ static void add_drains(struct sim_plan *plan) {
 }
 
 void sim_options_add(struct sim_plan *plan, uint32_t offered) {
-    const uint32_t options = (is_pinned ? pinned : draw(plan)) & (offered | SIM_OPTION_SHARING | SIM_OPTION_STRICT);
+    const uint32_t options = (is_pinned ? pinned : draw(plan)) & (offered | SIM_OPTIONS_UNDRAWN);
     plan->options = options;
     plan->catches_up |= (options & SIM_OPTION_CATCH_UP) != 0;
     plan->redo |= (options & SIM_OPTION_REDO) != 0;

@@ -15,13 +15,15 @@ enum sim_option {
     SIM_OPTION_DIALS = 1 << 5,    /* dials cross, and the core is told which ones have failed (dials.h) */
     SIM_OPTIONS_SHIPPED = (1 << 6) - 1,
     /* How the program is deployed. Each of these is drawn by itself. */
-    SIM_OPTION_COLD = 1 << 6,     /* the memory budget is too small for all states, so nodes evict some (cold.c) */
-    SIM_OPTION_CLOSED = 1 << 7,   /* nodes also dial an address at which nothing listens (dials.h) */
-    SIM_OPTION_STANDBYS = 1 << 8, /* standbys take over in most regions (standbys.h) */
-    SIM_OPTION_DRAINS = 1 << 9,   /* an operator drains and recalls regions (drains.h) */
-    SIM_OPTION_SHARING = 1 << 10, /* remote batches share commits, as with PostgreSQL; never drawn */
-    SIM_OPTION_STRICT = 1 << 11,  /* never drawn: the run tolerates no expected failure */
-    SIM_OPTION_STAGED = 1 << 12,  /* one region is isolated from the start, as in a staged launch (launches.c) */
+    SIM_OPTION_COLD = 1 << 6,      /* the memory budget is too small for all states, so nodes evict some (cold.c) */
+    SIM_OPTION_CLOSED = 1 << 7,    /* nodes also dial an address at which nothing listens (dials.h) */
+    SIM_OPTION_STANDBYS = 1 << 8,  /* standbys take over in most regions (standbys.h) */
+    SIM_OPTION_DRAINS = 1 << 9,    /* an operator drains and recalls regions (drains.h) */
+    SIM_OPTION_SHARING = 1 << 10,  /* remote batches share commits, as with PostgreSQL; never drawn */
+    SIM_OPTION_STRICT = 1 << 11,   /* never drawn: the run tolerates no expected failure */
+    SIM_OPTION_STAGED = 1 << 12,   /* one region is isolated from the start, as in a staged launch (launches.c) */
+    SIM_OPTION_DATABASE = 1 << 13, /* never drawn: regions without standbys have a database server too (witness.c) */
+    SIM_OPTIONS_UNDRAWN = SIM_OPTION_SHARING | SIM_OPTION_STRICT | SIM_OPTION_DATABASE,
     /* The options that suit a test with its own faults and operator. */
     SIM_OPTIONS_PASSIVE = SIM_OPTIONS_SHIPPED | SIM_OPTION_COLD | SIM_OPTION_CLOSED
 };

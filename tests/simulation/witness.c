@@ -12,15 +12,28 @@
 #include "node/core/peers/peer.h"
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
+#include "tests/simulation/options.h"
 #include "tests/simulation/standbys.h"
 
 #include <string.h>
+
+static bool has_database(const struct sim_world *world) {
+    return (world->plan.options & SIM_OPTION_DATABASE) != 0;
+}
+
+/* Each machine has a data directory of its own. */
+static uint64_t directory_of(const struct sim_node *node) {
+    return (uint64_t)node->machine + 1;
+}
 
 void sim_witness_configure(const struct sim_world *world, const struct sim_node *node, struct gs_core_config *config) {
     config->has_numbered = node->has_numbered;
     config->numbered = node->numbered;
     config->witness = node->witness;
     config->has_standbys = sim_has_standbys(world, node);
+    config->has_server = has_database(world);
+    config->last_write = node->last_write;
+    config->last_write.directory = has_database(world) ? directory_of(node) : 0;
     config->machine.bytes[0] = (uint8_t)(sim_region_of(world, node->index) + 1);
     config->machine.bytes[1] = node->machine;
 }
@@ -29,7 +42,8 @@ void sim_witness_note(const struct sim_world *world, struct sim_node *node, bool
     struct gs_numbered numbered;
     if (sim_has_standbys(world, node)) {
         if ((commits || world->now_ms >= node->reconnects_ms) && gs_core_get_numbered(node->core, &numbered)) {
-            node->witness = (struct gs_store_witness){GS_STORE_WITNESS_VALID, gs_core_origin(node->core)};
+            node->witness =
+                (struct gs_store_witness){.state = GS_STORE_WITNESS_VALID, .origin = gs_core_origin(node->core)};
         }
         return;
     }
@@ -37,6 +51,12 @@ void sim_witness_note(const struct sim_world *world, struct sim_node *node, bool
     if ((commits || !node->core->log.in_flight) && gs_core_get_numbered(node->core, &numbered)) {
         node->numbered = numbered;
         node->has_numbered = true;
+        if (has_database(world)) {
+            node->witness = (struct gs_store_witness){
+                .state = GS_STORE_WITNESS_VALID, .origin = gs_core_origin(node->core), .directory = directory_of(node)};
+            node->last_write = (struct gs_last_write){
+                .incarnation = numbered.incarnation, .seq = numbered.stored.seq, .hash = numbered.stored.hash};
+        }
     }
 }
 
@@ -69,6 +89,12 @@ void sim_witness_die(struct sim_world *world, struct sim_node *node, bool with_m
     if (node->witness.state == GS_STORE_WITNESS_VALID && with_machine && node->epoch % 4 == 0) {
         node->witness.state = GS_STORE_WITNESS_VOID;
     }
+    if (node->witness.directory != 0 && with_machine && node->epoch % 2 == 1) {
+        sim_witness_move(node);
+    }
+    if (node->witness.directory != 0 && node->witness.state == GS_STORE_WITNESS_VALID && node->epoch % 5 == 2) {
+        node->witness.state = GS_STORE_WITNESS_RESTARTED;
+    }
     bool has_evidence = node->has_numbered || node->witness.state == GS_STORE_WITNESS_VALID;
     node->goes_on = has_evidence && is_sound(world, node->core);
     if (has_evidence && !node->goes_on) {
@@ -79,6 +105,7 @@ void sim_witness_die(struct sim_world *world, struct sim_node *node, bool with_m
 
 void sim_witness_move(struct sim_node *node) {
     node->has_numbered = false;
+    node->last_write = (struct gs_last_write){0};
     node->machine++;
 }
 

@@ -153,7 +153,8 @@ struct sim_node {
     bool upgraded;     /* forms.c */
     bool has_numbered; /* witness.c: what its machine has noted, … */
     struct gs_numbered numbered;
-    bool lost_has_numbered; /* … that machine whose disk was lost, … */
+    struct gs_last_write last_write; /* … what its data directory has, with the option `database`, … */
+    bool lost_has_numbered;          /* … that machine whose disk was lost, … */
     struct gs_numbered lost_numbered;
     struct gs_store_witness witness;       /* standbys.h: the witness in its database */
     uint64_t reconnects_ms;                /* the process renews the witness from then on, or with its next commit */

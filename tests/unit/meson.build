@@ -104,6 +104,7 @@ unit_tests = [
   ['core_requests', files('test_core_requests.c'), [core_fixture]],
   ['core_catch_up', files('test_core_catch_up.c'), [core_fixture]],
   ['core_start', files('test_core_start.c'), [core_fixture]],
+  ['core_evidence', files('test_core_evidence.c'), [core_fixture]],
   ['core_instances', files('test_core_instances.c'), [core_fixture]],
   ['core_members', files('test_core_members.c'), [core_fixture]],
   ['core_relay', files('test_core_relay.c'), [core_fixture]],

@@ -177,8 +177,9 @@ static bool lacks_peer(const struct gs_core *core, bool is_in_doubt) {
 }
 
 bool gs_catch_up_needs_peer(const struct gs_core *core) {
-    return lacks_peer(core, may_lack_erasures(core) || gs_numbered_has_more_homes(core) ||
-                                (core->config.awaits_peer && !core->start->is_witnessed));
+    return lacks_peer(core,
+                      may_lack_erasures(core) || gs_numbered_has_more_homes(core) ||
+                          (core->config.awaits_peer && (!core->start->is_witnessed || core->start->is_new_machine)));
 }
 
 static int set_outdated(struct gs_core *core, bool is_outdated) {
@@ -346,7 +347,8 @@ int gs_catch_up_step(struct gs_core *core) {
     }
     *stats = (struct gs_catch_up_stats){.abandoned_events = missing.events};
     await_import(core);
-    const bool may_lack_keys = core->start->is_restored || gs_numbered_has_more_events(core) ||
+    const bool may_lack_keys = core->start->is_restored || core->stats.store_went_back ||
+                               gs_numbered_has_more_events(core) ||
                                (!core->start->is_witnessed && gs_peer_lease_period_ms(core) > 0);
     return lacks_peer(core, may_lack_keys) ? set_outdated(core, true) : 0;
 }

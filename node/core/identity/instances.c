@@ -6,7 +6,7 @@
  * The clocks of the two may differ: "earlier" is by the clock and then by name, the same for both, so one of them stops
  * and not the other.
  *
- * In a region with standbys, the later process may be the legitimate successor of the earlier one, which was paused or
+ * With a database server, the later process may be the legitimate successor of the earlier one, which was paused or
  * cut off. A process therefore responds only after the store has accepted a commit that it sealed after the rival's
  * statement arrived. A successor raises the store's epoch before it creates its statement, so that commit fails if the
  * rival is a successor. A lease that merely looks valid by the local clock would not be sufficient. */
@@ -147,7 +147,7 @@ static int meet_rival(struct gs_core *core, const struct gs_statement *statement
     if (earlier || lately) {
         return 0;
     }
-    if (core->config.has_standbys) {
+    if (core->config.has_standbys || core->config.has_server) {
         await_commit(core, &statement->instance);
         return 0;
     }

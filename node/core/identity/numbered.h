@@ -26,6 +26,15 @@ struct gs_numbered {
     bool has_erasures;       /* gs_numbered_has_erasures */
 };
 
+/* This node's last stored batch according to its data directory. A disk can be copied or lag behind, so unlike
+ * gs_numbered, this never proves that a log is complete. It can only show that a log has lost events. */
+struct gs_last_write {
+    uint64_t directory; /* a random id of the data directory; 0: there is no record */
+    gs_incarnation incarnation;
+    uint64_t seq; /* 0: no batch yet */
+    gs_hash hash;
+};
+
 /* Fills in the record of this node's latest sequence numbers, which the caller saves for the next restart. Returns
  * false until startup has chosen an incarnation and that incarnation has written an event. The caller must keep the
  * previous record until then. Otherwise a restored disk would appear current if the node crashed while it was checking

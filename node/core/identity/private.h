@@ -10,9 +10,10 @@
 
 /* The state of the startup check, which asks the peers whether this node's log has lost any of its own events. */
 struct gs_start {
-    /* The log is known to have all of this node's events without asking the peers; see numbered.h and
-     * node/model/store_witness.h. */
+    /* The log is known to have all of this node's events without the response of every peer (evidence.h). */
     bool is_witnessed;
+    bool asks_reachable;       /* the evidence may be outdated, so startup waits for the peers that it can reach */
+    bool is_new_machine;       /* only the database vouches, and the region has no standbys */
     bool is_restored;          /* see GS_NOTE_RESTORED */
     bool awaits_only_clocks;   /* the node has no log of its own, so it waits only for the peers' clocks */
     bool yields_to_rival;      /* see gs_start_yield_to_rival */

@@ -16,6 +16,7 @@
 #include "node/core/identity/incarnation.h"
 #include "node/core/identity/instances.h"
 #include "node/core/identity/private.h"
+#include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
@@ -60,7 +61,7 @@ static bool all_vouched(const struct gs_core *core) {
 void gs_start_begin(struct gs_core *core) {
     core->start->deadline_mono_ms = core->mono_ms + core->config.start_wait_ms;
     gs_clocks_wait_until(core, core->mono_ms + GS_CLOCK_WAIT_MS);
-    bool knows = core->start->is_witnessed && gs_clocks_are_known(core);
+    bool knows = core->start->is_witnessed && !core->start->asks_reachable && gs_clocks_are_known(core);
     core->mode.waiting_for_peers = core->config.start_wait_ms > 0 && !all_vouched(core) && !knows;
     core->stats.started = !core->mode.waiting_for_peers;
 }
@@ -149,8 +150,7 @@ static bool ends_life(const struct gs_core *core, const struct gs_holding *holdi
     return !(earlier && core->start->is_witnessed) && is_more(core, holding);
 }
 
-/* Remembers the latest of our incarnations, so that the next one is later; one of the far future is a lie. */
-static void note_incarnation(struct gs_core *core, const gs_incarnation *incarnation) {
+void gs_start_note_incarnation(struct gs_core *core, const gs_incarnation *incarnation) {
     uint64_t ms = 0;
     for (int i = 0; i < 6; i++) {
         ms = ms << 8 | incarnation->bytes[i];
@@ -182,15 +182,32 @@ int gs_start_holdings(struct gs_core *core, struct gs_peer_state *peer, const st
     core->start->begin_anew = core->start->begin_anew || (message->rival_alive && !core->start->is_witnessed);
     for (uint32_t i = 0; i < message->holding_count; i++) {
         core->start->begin_anew = core->start->begin_anew || ends_life(core, &message->holdings[i]);
-        note_incarnation(core, &message->holdings[i].incarnation);
+        gs_start_note_incarnation(core, &message->holdings[i].incarnation);
     }
     return gs_start_consider(core, update);
+}
+
+static bool is_alone(const struct gs_core *core) {
+    bool is_alone = true;
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        is_alone = is_alone && !gs_stable_counts(core, &core->config.trust->entries[i]);
+    }
+    return is_alone;
+}
+
+/* The catch-up waits for the peers that may still connect, so this delays a start by at most one round trip. */
+static bool awaits_reachable_peer(const struct gs_core *core) {
+    bool awaits = core->mode.catching_up && core->stats.catch_up.awaited_peers > 0;
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        awaits = awaits || !core->peers.list[i].vouched;
+    }
+    return awaits && core->start->asks_reachable && !core->start->begin_anew && !all_vouched(core);
 }
 
 /* The new incarnation has begun; it takes writes when the events that the store has lost are back. */
 static int consider_lost(struct gs_core *core, struct gs_update *update) {
     bool back = gs_vector_seq(&core->origins.applied, &core->config.lost.origin) >= core->config.lost.seq;
-    if (!back && core->mono_ms < core->start->deadline_mono_ms) {
+    if (!back && !is_alone(core) && core->mono_ms < core->start->deadline_mono_ms) {
         return 0;
     }
     core->mode.waiting_for_peers = false;
@@ -207,7 +224,8 @@ int gs_start_consider(struct gs_core *core, struct gs_update *update) {
     }
     bool all = all_vouched(core) || core->start->awaits_only_clocks || core->start->is_witnessed;
     bool timed_out = core->mono_ms >= core->start->deadline_mono_ms;
-    if ((!core->start->begin_anew && !all && !timed_out) || !gs_clocks_are_known(core)) {
+    if ((((!core->start->begin_anew && !all) || awaits_reachable_peer(core)) && !timed_out) ||
+        !gs_clocks_are_known(core)) {
         return 0;
     }
     bool anew = (core->start->begin_anew || !all) && !core->start->awaits_only_clocks;

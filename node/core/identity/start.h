@@ -23,6 +23,8 @@ int gs_start_answer(struct gs_core *core, struct gs_peer_state *peer, const gs_i
                     struct gs_update *update);
 int gs_start_holdings(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                       struct gs_update *update);
+/* Makes the next incarnation later than this one of the node's key, unless that lies in the far future. */
+void gs_start_note_incarnation(struct gs_core *core, const gs_incarnation *incarnation);
 /* Ends the startup wait for peers once enough of them have responded or the wait has timed out, and then runs the
  * queued writes. Call when a peer has responded or time has passed. */
 int gs_start_consider(struct gs_core *core, struct gs_update *update);

@@ -167,7 +167,7 @@ static void follow_erasures(struct gs_node *node, enum gs_core_event_type event,
 static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct gs_update *update) {
     int error = 0;
     bool stored = event == GS_CORE_STORED || event == GS_CORE_START;
-    gs_node_record_evidence(node, stored || update->has_commit);
+    gs_node_record_evidence(node, stored, update->has_commit);
     if (node->split.must_finish) {
         gs_node_finish_split(node, update);
     }
@@ -175,6 +175,7 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     feed_followers(node, event, update);
     if (event == GS_CORE_START) {
         gs_sql_states_attach(node->sql_states);
+        gs_node_report_start(node);
     }
     if (stored) {
         gs_news_set_strike_epoch(gs_gateway_news(node->gateway), gs_core_strike_epoch(node->core));

@@ -7,6 +7,7 @@
 #include "node/core/identity/incarnation.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/store_opener.h"
+#include "node/store/migration.h"
 #include "node/store/outage.h"
 
 #include <string.h>
@@ -73,6 +74,10 @@ static void on_opened(void *context, struct gs_store *store, int error, const st
     if ((error == GS_ECLUSTER && strcmp(problem.field, "GS_SHARD") == 0) ||
         (error != 0 && strcmp(problem.field, "GS_KEY_FILE") == 0)) {
         gs_node_fail(node, problem.detail);
+        return;
+    }
+    if (error == GS_EBUSY && node->config.lease == NULL && strcmp(problem.field, GS_STORE_TAKEN) == 0) {
+        gs_node_fail(node, "another node has taken over this node's store, so this node is stopping");
         return;
     }
     if (error != 0 && gs_node_gives_up_takeover(node, error, &problem)) {

@@ -5,6 +5,7 @@
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/store_shard.h"
 #include "node/split/start.h"
+#include "node/store/engine.h"
 
 #include <string.h>
 
@@ -85,13 +86,19 @@ void gs_node_describe_rival(const struct gs_node *node, struct gs_problem *ret_p
 static int open_witness(struct gs_node *node, struct gs_problem *problem) {
     struct gs_node_config *config = &node->config;
     const bool is_successor = config->core.is_successor;
+    const gs_cluster *cluster = is_successor ? &config->links : &config->core.cluster;
+    if (gs_store_engine_of(config->database_url, NULL)->find != NULL) {
+        node->last_write = gs_last_write_open(config->data_directory, &config->core.keys.public_key, cluster);
+        if (node->last_write == NULL) {
+            return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory");
+        }
+    }
     node->witness_sought = true;
     if (config->witness_directory == NULL || strcmp(config->witness_directory, "off") == 0) {
         return 0;
     }
     gs_last_run_name_machine(&config->core.machine);
-    node->last_run = gs_last_run_open(config->witness_directory, &config->core.keys.public_key,
-                                      is_successor ? &config->links : &config->core.cluster, config->shard,
+    node->last_run = gs_last_run_open(config->witness_directory, &config->core.keys.public_key, cluster, config->shard,
                                       is_successor, &node->unwitnessed);
     /* This process has locked its store, so the other one has a copy. With a lease, it may be the previous holder. */
     if (is_successor && config->lease == NULL && node->unwitnessed == gs_last_run_in_use) {

@@ -29,6 +29,7 @@
 #include "node/runtime/loop/node.h"
 #include "node/runtime/loop/troubles.h"
 #include "node/runtime/recovery/last_run.h"
+#include "node/runtime/recovery/last_write.h"
 #include "node/runtime/recovery/machine.h"
 #include "node/runtime/recovery/suspicion.h"
 #include "node/runtime/repair/evacuator.h"
@@ -89,7 +90,7 @@ struct gs_node {
     struct {
         struct gs_shared *files; /* owned; for the files of old idempotency keys; NULL with an embedded store */
         struct gs_request_prefetch *prefetch;
-        struct gs_store *store; /* borrowed while there is a core; only for `set_witness` */
+        struct gs_store *store; /* borrowed while there is a core, for `set_witness`; NULL: it keeps no witness */
         bool is_witness_set;    /* that store maintains a witness for `witnessed` */
         gs_origin witnessed;
         bool has_numbered; /* `numbered` is the evidence for the next core of this process */
@@ -100,6 +101,7 @@ struct gs_node {
         bool has_list;      /* the store may have the note GS_NOTE_KEY_FILES */
         bool is_rebuilding; /* the recovery replays the whole log, and has stored all of its keys so far */
     } keys;
+    struct gs_last_write_file *last_write;       /* owned; NULL if the store keeps nothing */
     struct gs_last_run *last_run;                /* owned; NULL: there is none */
     bool witness_sought;                         /* … and was looked for */
     const char *unwitnessed;                     /* why there is none, until that is logged */
@@ -114,7 +116,7 @@ struct gs_node {
         bool must_finish;  /* gs_split_finish is still to be called */
     } split;
     char store_name[16];
-    uint64_t store_went_back;          /* how often a commit failed with GS_EWENTBACK */
+    uint64_t store_went_back;          /* how often the store had lost acknowledged records */
     struct gs_wake wake;               /* by threads that have commands */
     uv_timer_t timer;                  /* the core's next deadline */
     uv_timer_t gather;                 /* runs while writes collect in the gateway's queue */
@@ -230,14 +232,20 @@ void gs_node_close_shared(struct gs_node *node);
  * reads the witness. */
 int gs_node_settle_shared(struct gs_node *node, struct gs_store *store, struct gs_store_witness *ret_witness,
                           struct gs_problem *problem);
+/* With GS_STANDBY, uploads the idempotency files that the database lacks. Blocks. `problem` may be NULL. */
+int gs_node_push_requests(struct gs_node *node, struct gs_problem *problem);
+
+/* node_evidence.c */
 /* Fills in the evidence from which a new core decides whether it continues the incarnation. */
 void gs_node_read_evidence(const struct gs_node *node, const struct gs_store_witness *witness,
                            struct gs_core_config *config);
-/* Records that evidence after a step, before anything of the step is stored or sent. `commit_boundary`: the step has
- * started the core, or has begun or completed a commit. */
-void gs_node_record_evidence(struct gs_node *node, bool commit_boundary);
-/* With GS_STANDBY, uploads the idempotency files that the database lacks. Blocks. `problem` may be NULL. */
-int gs_node_push_requests(struct gs_node *node, struct gs_problem *problem);
+/* Records that evidence after a step, before anything of the step is stored or sent. `is_stored`: the step has started
+ * the core or completed a commit. `has_commit`: it has begun one. */
+void gs_node_record_evidence(struct gs_node *node, bool is_stored, bool has_commit);
+/* Logs and counts that the store has lost acknowledged records. */
+void gs_node_report_loss(struct gs_node *node);
+/* Does so if the core that has just started has found such a loss. */
+void gs_node_report_start(struct gs_node *node);
 
 /* node_snapshot.c */
 /* What an update says of a snapshot: what is to be kept of it, and its installation. */

@@ -14,9 +14,7 @@ static void end_measuring(struct gs_node *node, uint64_t commit, int error) {
     node->measured.commit = commit == node->measured.commit ? 0 : node->measured.commit;
 }
 
-/* After GS_EWENTBACK, the next append fails too, which makes the core reload. */
-static void stop_if_store_failed(void *context, int error) {
-    struct gs_node *node = context;
+static void stop_if_store_failed(struct gs_node *node, int error) {
     if (error == GS_EIO || error == GS_ECORRUPT) {
         char reason[GS_PROBLEM_DETAIL_MAX];
         gs_store_thread_reason(node->store, reason);
@@ -31,21 +29,43 @@ static void stop_if_store_failed(void *context, int error) {
     }
 }
 
+/* The next core begins a new incarnation, and waits for the events that this one had stored. */
+static void remember_loss(struct gs_node *node) {
+    gs_node_report_loss(node);
+    if (node->core != NULL) {
+        gs_origin origin = gs_core_origin(node->core);
+        node->config.core.lost.origin = origin;
+        node->config.core.lost.seq = gs_vector_seq(gs_core_stored(node->core), &origin);
+    }
+}
+
+/* A commit of notes or the probe of an idle store has failed for good. */
+static void on_failed(void *context, int error) {
+    struct gs_node *node = context;
+    stop_if_store_failed(node, error);
+    if (error != GS_EWENTBACK || gs_recovery_is_ending(node->recovery) ||
+        gs_recovery_is_in(node->recovery, GS_PHASE_SWITCHING)) { /* the probe reports it again for the next core */
+        return;
+    }
+    remember_loss(node);
+    if (node->core != NULL) {
+        gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_STORE_LOST});
+    } else {
+        gs_node_fail(node, "the store went back during a repair, so the node is stopping; start it again");
+    }
+}
+
+static void on_committed(void *context) {
+    const struct gs_node *node = context;
+    gs_last_write_confirm(node->last_write);
+}
+
 static void on_appended(void *context, uint64_t tag, int error) {
     struct gs_node *node = context;
     end_measuring(node, tag, error);
     stop_if_store_failed(node, error);
     if (error == GS_EWENTBACK) {
-        node->store_went_back++;
-        gs_log(GS_LOG_ERROR, "store_went_back",
-               "THE STORE WENT BACK: it has lost acknowledged writes (after a failover to a lagging standby, or a "
-               "restore of an old backup); the node continues as a new incarnation and fetches the missing events that "
-               "its peers have");
-        if (node->core != NULL) {
-            gs_origin origin = gs_core_origin(node->core);
-            node->config.core.lost.origin = origin;
-            node->config.core.lost.seq = gs_vector_seq(gs_core_stored(node->core), &origin);
-        }
+        remember_loss(node);
     }
     gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_STORED, .stored = {.commit = tag, .error = error}});
 }
@@ -121,7 +141,8 @@ static void on_log_read(void *context, uint64_t tag, int error, struct gs_slice 
 struct gs_store_callbacks gs_node_store_callbacks(struct gs_node *node) {
     return (struct gs_store_callbacks){.context = node,
                                        .appended = on_appended,
-                                       .notes_failed = stop_if_store_failed,
+                                       .committed = on_committed,
+                                       .notes_failed = on_failed,
                                        .log_read = on_log_read,
                                        .kept = on_kept,
                                        .rewritten = on_rewritten,

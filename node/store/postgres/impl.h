@@ -59,11 +59,13 @@ struct gs_postgres {
     struct gs_pg_witness witness;
     struct gs_pg_projector projector; /* of the thread that calls `project` */
     bool failed;                      /* somebody else writes: nothing is written any more */
-    bool probe_refused;               /* the probe met a final error, and does not reconnect again */
-    bool is_migration_blocked;        /* by a lock, at the last attempt */
-    bool is_restoring;                /* see node/store/restore.h */
-    const char *dump;                 /* borrowed while the store is being opened; what a restore loads, or NULL */
-    bool expires_when_idle;           /* see gs_pg_lease_watch */
+    int final_error;    /* a connection has found commits missing, or another writer, and no further one is made */
+    bool probe_refused; /* the probe met a final error, and does not reconnect again */
+    bool is_migration_blocked; /* by a lock, at the last attempt */
+    bool is_taken;             /* another process held the writer's lock at the last attempt */
+    bool is_restoring;         /* see node/store/restore.h */
+    const char *dump;          /* borrowed while the store is being opened; what a restore loads, or NULL */
+    bool expires_when_idle;    /* see gs_pg_lease_watch */
 };
 
 struct gs_postgres *gs_postgres_of(struct gs_store *store);

@@ -27,7 +27,9 @@ static int query_text(struct gs_pg_link *link, const char *sql, char *ret_text, 
 }
 
 /* Who has it, for a person. */
-static int name_holder(struct gs_pg_link *link) {
+static int name_holder(struct gs_postgres *postgres) {
+    struct gs_pg_link *link = &postgres->link;
+    char own[GS_PG_HOLDER_MAX];
     char holder[GS_PG_HOLDER_MAX] = "";
     char exists[8] = "";
     int error = query_text(link, "SELECT to_regclass('global_state.lease') IS NOT NULL", exists, sizeof exists);
@@ -40,6 +42,8 @@ static int name_holder(struct gs_pg_link *link) {
     if (error == GS_ESTORE) {
         return error;
     }
+    gs_pg_name_process(own);
+    postgres->is_taken = holder[0] != '\0' && strncmp(holder, own, strlen(own)) != 0;
     (void)snprintf(link->trouble, sizeof link->trouble, "the database is in use by %s",
                    holder[0] != '\0' ? holder : "another process");
     return GS_EBUSY;
@@ -92,7 +96,7 @@ int gs_pg_lease_lock(struct gs_postgres *postgres) {
             return error == 0 && postgres->expires_when_idle ? limit_idle_time(&postgres->link) : error;
         }
         if (waited_ms >= GS_PG_LEASE_WAIT_MS) {
-            return name_holder(&postgres->link);
+            return name_holder(postgres);
         }
         if (waited_ms == 0) {
             error = end_own_sessions(postgres);

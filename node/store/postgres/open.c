@@ -24,8 +24,9 @@ int gs_pg_trouble(struct gs_postgres *postgres, int error) {
 int gs_pg_problem(struct gs_postgres *postgres, int error, struct gs_problem *problem) {
     if (error != 0) {
         (void)gs_pg_trouble(postgres, error);
-        gs_problem_set(problem, error, postgres->is_migration_blocked ? GS_MIGRATION_BLOCKED : NULL, "PostgreSQL: %s",
-                       postgres->base.trouble);
+        const char *field = postgres->is_migration_blocked ? GS_MIGRATION_BLOCKED : NULL;
+        gs_problem_set(problem, error, error == GS_EBUSY && postgres->is_taken ? GS_STORE_TAKEN : field,
+                       "PostgreSQL: %s", postgres->base.trouble);
     }
     return error;
 }
@@ -95,6 +96,9 @@ int gs_pg_connect(struct gs_postgres *postgres, bool *ret_pending) {
     if (postgres->link.conn != NULL) {
         return 0;
     }
+    if (postgres->final_error != 0) {
+        return postgres->final_error;
+    }
     int error = gs_pg_link_open(&postgres->link, postgres->url, postgres->name);
     if (error == 0) {
         error = gs_pg_session_is_own(&postgres->link, postgres->url, postgres->name);
@@ -107,6 +111,7 @@ int gs_pg_connect(struct gs_postgres *postgres, bool *ret_pending) {
     }
     if (error != 0) {
         gs_pg_link_close(&postgres->link);
+        postgres->final_error = error == GS_EWENTBACK || error == GS_EBUSY ? error : 0;
         /* A server that is not (yet) as it has to be, after one that was: the next attempt may find a better one. */
         bool final = error == GS_EWENTBACK || error == GS_EBUSY || error == GS_ECORRUPT;
         return first || final ? error : GS_ESTORE;

@@ -36,9 +36,9 @@ int gs_postgres_probe(struct gs_store *store) {
     if (postgres->link.conn != NULL) {
         postgres->probe_refused = false;
     } else if (!postgres->failed && !postgres->probe_refused) {
-        /* After a takeover or a loss of records, the next append finds the same error and reports it. */
         error = gs_pg_connect(postgres, NULL);
         postgres->probe_refused = error != 0 && error != GS_ESTORE;
     }
-    return error == GS_ESTORE ? gs_pg_trouble(postgres, error) : 0;
+    error = postgres->final_error != 0 ? postgres->final_error : error;
+    return error == GS_ESTORE || postgres->final_error != 0 ? gs_pg_trouble(postgres, error) : 0;
 }

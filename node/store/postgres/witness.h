@@ -1,5 +1,6 @@
-/* Reads and writes the witness: a database row that proves that the log has every batch of an origin, so that a standby
- * may continue that origin (node/model/store_witness.h). It always uses the connection that appends to the log. */
+/* Reads and writes the witness: a database row that proves that the log has every batch of an origin, so that another
+ * machine may continue that origin (node/model/store_witness.h). It always uses the connection that appends to the log.
+ */
 #ifndef GS_NODE_STORE_POSTGRES_WITNESS_H
 #define GS_NODE_STORE_POSTGRES_WITNESS_H
 
@@ -11,8 +12,9 @@
 struct gs_postgres;
 
 struct gs_pg_witness {
-    pthread_mutex_t lock; /* guards `origin` */
+    pthread_mutex_t lock; /* guards `origin` and `directory` */
     gs_origin origin;
+    uint64_t directory;
     atomic_bool is_set; /* `origin` is valid */
     atomic_bool is_due; /* The witness row for `origin` still has to be written on the current connection. */
 };
@@ -23,7 +25,7 @@ struct gs_pg_witness {
 
 /* These functions read and set the witness, the row that proves the log complete, for gs_store_methods. */
 int gs_postgres_read_witness(struct gs_store *store, bool *ret_is_shared, struct gs_store_witness *ret_witness);
-void gs_postgres_set_witness(struct gs_store *store, const gs_origin *origin);
+void gs_postgres_set_witness(struct gs_store *store, const gs_origin *origin, uint64_t directory);
 
 /* Call this after checking on a new connection that the log has all acknowledged commits; `error` is the result. It
  * schedules a rewrite of the witness (the row that proves the log complete), and revokes the witness if commits are

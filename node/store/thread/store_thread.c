@@ -245,6 +245,9 @@ static int append(struct gs_store_thread *thread, const struct job *job) {
     }
     if (error == 0) {
         GS_FAILPOINT_IF(job->type == JOB_APPEND, "append.after");
+        if (job->type == JOB_APPEND && thread->callbacks.committed != NULL) {
+            thread->callbacks.committed(thread->callbacks.context);
+        }
         note_back(thread);
     } else {
         set_reason(thread);

@@ -29,6 +29,9 @@ enum {
 struct gs_store_callbacks {
     void *context;
     void (*appended)(void *context, uint64_t tag, int error);
+    /* Unlike the others, this runs on the store's thread: after an append has succeeded, and before `appended`. It may
+     * block. May be NULL. */
+    void (*committed)(void *context);
     /* A commit of notes without records has failed for good. Every later append gets the same error. May be NULL. */
     void (*notes_failed)(void *context, int error);
     void (*kept)(void *context, int error);

@@ -119,7 +119,7 @@ class Identity(Successors):
     def test_turning_the_setting_on_and_off(self):
         self.begin(standby="off")
         self.give_rights_and_a_home()
-        self.assertEqual(self.server.query("SELECT count(*) FROM global_state.witness", "eu"), [["0"]])
+        self.assertEqual(self.server.query("SELECT count(*) FROM global_state.shared_state", "eu"), [["0"]])
         self.ap.stop()
         for machine, standby in (("a", "on"), ("b", "on"), ("c", "off"), ("c", "off"), ("c", "on"), ("a", "on")):
             self.continue_on(machine, GS_STANDBY=standby)
