@@ -24,6 +24,7 @@
 #include "node/history/finding.h"
 #include "node/model/shard_cluster.h"
 #include "node/runtime/config/config.h"
+#include "node/runtime/health/former_database.h"
 #include "node/runtime/health/notify.h"
 #include "node/runtime/health/relatives.h"
 #include "node/runtime/loop/node.h"
@@ -192,6 +193,7 @@ static int name_links(void *context, const struct gs_note_place *notes, const st
     if (error != 0) {
         return error;
     }
+    gs_former_database_record(service->config.data_dir, service->config.database_url);
     *ret_family = describe_family(service);
     *ret_links = gs_timeline_cluster(&cluster, service->timeline);
     if (gs_lineage_is_successor(lineage)) {
@@ -532,6 +534,7 @@ static int start_node(struct service *service, struct gs_problem *problem) {
         .seeds = config->seeds,
         .seed_count = config->seed_count,
         .accepts_lost_keys = config->accepts_lost_keys,
+        .has_lost_database_url = config->has_default_store && gs_former_database_find(config->data_dir),
         .are_timers_off = !config->runs_timers,
         .is_detection_off = !config->detects_violations,
         .crashed_timer = service->has_crashed_timer ? &service->crashed_timer : NULL,

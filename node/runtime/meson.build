@@ -27,6 +27,7 @@ runtime_lib = static_library(
     'gateway/view_cache.c',
     'health/backup_watch.c',
     'health/disk_room.c',
+    'health/former_database.c',
     'health/memory_budget.c',
     'health/memory_trim.c',
     'health/notify.c',

@@ -985,6 +985,7 @@ static int in_data_dir(struct gs_serve_config *config, const char *before, const
 
 int gs_serve_config_set_data_dir(struct gs_serve_config *config, const char *data_dir) {
     config->data_dir = data_dir;
+    config->has_default_store = config->has_default_store || config->database_url == NULL;
     int error = config->database_url != NULL
                     ? 0
                     : in_data_dir(config, GS_STORE_DEFAULT_PREFIX, GS_STORE_DEFAULT_FILE, &config->database_url);

@@ -34,6 +34,7 @@ struct gs_serve_config {
     const char *data_dir;
     const char *notes_directory; /* in data_dir */
     const char *database_url;
+    bool has_default_store;  /* no setting has named `database_url` */
     const char *witness_dir; /* "off": none */
     bool standby;
     bool trusts_id_subjects;

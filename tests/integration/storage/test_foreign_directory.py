@@ -1,4 +1,5 @@
-"""A data directory gives its idempotency keys only to a store that has their events, and loses none of them.
+"""A data directory gives its idempotency keys only to a store that has their events, and loses none of them. It
+also shows that a region has lost its DATABASE_URL.
 
 usage: test_foreign_directory.py GLOBALSTATE [TEST...]
 
@@ -6,6 +7,7 @@ The class `Previous` begins with the previous release.
 """
 import itertools
 import pathlib
+import re
 import sqlite3
 import sys
 import unittest
@@ -105,6 +107,24 @@ class Case(unittest.TestCase):
             self.assertTrue(self.buy())
         self.assertNotIn("keys_", self.switch("trial"))
 
+    def reports_lost_url(self, url: str | None) -> bool:
+        self.node.stop()
+        self.node.program, self.node.extra["DATABASE_URL"], logged = None, url, len(self.node.log())
+        self.node.start()
+        problems = self.node.call("GET", "/health").json["problems"]
+        found = [problem for problem in problems if problem["code"] == "database_url_missing"]
+        for problem in found:
+            self.assertRegex(problem["detail"], "DATABASE_URL.*PostgreSQL")
+            wait_for("the warning", lambda: re.search('"warn.*"database_url_missing"', self.node.log()[logged:]))
+        return bool(found)
+
+    def check_lost_url(self) -> None:
+        database = self.node.extra["DATABASE_URL"]
+        urls = (None, None, database, f"sqlite:{self.data}/globalstate.db", None)
+        self.assertEqual([self.reports_lost_url(url) for url in urls], [True, True, False, False, True])
+        (self.data / "database-server.note").unlink()
+        self.assertFalse(self.reports_lost_url(None))
+
 
 class Current(Case):
     def test_two_sqlite_stores(self) -> None:
@@ -161,6 +181,14 @@ class Current(Case):
         self.assertLessEqual(own, self.files())
         self.assertTrue(self.buy())
 
+    def test_a_lost_database_url(self) -> None:
+        self.begin()
+        self.assertFalse(self.reports_lost_url(None), "another SQLite store")
+        server = self.enterContext(Postgres())
+        self.assertFalse(self.reports_lost_url(server.url(user="postgres:hunter2")))
+        self.check_lost_url()
+        self.assertEqual(self.node.files_with(b"hunter2"), [])
+
 
 class Previous(Case):
     def setUp(self) -> None:
@@ -173,6 +201,10 @@ class Previous(Case):
     def test_two_databases(self) -> None:
         self.begin(on_postgres=True, program=self.program)
         self.check_two_stores()
+
+    def test_a_lost_database_url(self) -> None:
+        self.begin(on_postgres=True, program=self.program)
+        self.check_lost_url()
 
 
 if __name__ == "__main__":
