@@ -15,6 +15,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 struct task {
     const char *url, *data_dir, *cluster;
@@ -53,6 +54,11 @@ static int cut(const struct task *task, struct gs_store *store, const struct gs_
     }
     gs_print("Done: the log ends with record %" PRIu64 ". The node will start as a new incarnation.\n",
              salvage->first - 1);
+    if (access(notes, F_OK) != 0) {
+        gs_print("%s does not exist. If the node has another data directory, delete notes/self.note there before it "
+                 "starts.\n",
+                 notes);
+    }
     return 0;
 }
 

@@ -47,11 +47,9 @@ static int verify_record(struct verification *all, struct gs_reader *reader) {
 }
 
 /* The last signature covers the chain. A relay may have corrupted the others before they were stored (gossip/run.h). */
-static int verify_tail(const struct gs_batch_head *tail, const struct gs_trust *trust, const gs_cluster *cluster) {
+static int verify_tail(const struct gs_batch_head *tail, const struct gs_trust *trust) {
     const struct gs_trust_entry *author = gs_trust_find_origin(trust, &tail->origin, &tail->incarnation);
-    return memcmp(&tail->cluster, cluster, sizeof *cluster) != 0 ? GS_ECLUSTER
-           : author != NULL                                      ? gs_batch_verify(tail, &author->key)
-                                                                 : GS_EUNTRUSTED;
+    return author != NULL ? gs_batch_verify(tail, &author->key) : GS_EUNTRUSTED;
 }
 
 /* Reads the events that are done, each as a record and an index, and then the fates, if there are any. */
@@ -89,7 +87,7 @@ int gs_saved_records_endorse(struct gs_buffer *note, const struct gs_trust *trus
     const int error = read_note(gs_slice_make(note->bytes, note->length), &all);
     for (uint32_t i = 0; error == 0 && i < all.count; i++) {
         const struct gs_batch_head *tail = &all.tails[i];
-        if (verify_tail(tail, trust, &tail->cluster) == GS_ESIGNATURE) {
+        if (verify_tail(tail, trust) == GS_ESIGNATURE) {
             gs_sign(keys, ENDORSEMENT_CONTEXT, &tail->hash, note->bytes + (tail->signature - note->bytes));
         }
     }
@@ -103,12 +101,13 @@ int gs_saved_records_verify(struct gs_slice note, const struct gs_trust *trust, 
     int error = read_note(note, &all);
     for (uint32_t i = 0; error == 0 && i < all.count; i++) {
         const struct gs_batch_head *tail = &all.tails[i];
-        error = verify_tail(tail, trust, cluster);
+        error = verify_tail(tail, trust);
         /* The region's key may have been rotated since the endorsement. */
         for (uint32_t j = 0; error == GS_ESIGNATURE && !is_copy && j < trust->count; j++) {
             error = gs_verify(&trust->entries[j].key, ENDORSEMENT_CONTEXT, &tail->hash, tail->signature);
         }
+        error = error == 0 && memcmp(&tail->cluster, cluster, sizeof *cluster) != 0 ? GS_ECLUSTER : error;
     }
     free(all.tails);
-    return error == 0 || error == GS_ENOMEM || error == GS_EUNTRUSTED ? error : GS_ECORRUPT;
+    return error == 0 || error == GS_ENOMEM || error == GS_EUNTRUSTED || error == GS_ECLUSTER ? error : GS_ECORRUPT;
 }

@@ -20,7 +20,7 @@ enum {
 int gs_saved_records_endorse(struct gs_buffer *note, const struct gs_trust *trust, const struct gs_key_pair *keys);
 /* Verifies the note's layout, each origin's hash chain and signature, and the data beside the batches. Revoked keys and
  * erased values are valid, and so are endorsements, unless the note `is_copy` from a peer. Returns 0, GS_ENOMEM,
- * GS_EUNTRUSTED if `trust` lacks an author's key, or GS_ECORRUPT. */
+ * GS_EUNTRUSTED if `trust` lacks an author's key, GS_ECLUSTER for intact records of another cluster, or GS_ECORRUPT. */
 int gs_saved_records_verify(struct gs_slice note, const struct gs_trust *trust, const gs_cluster *cluster,
                             bool is_copy);
 

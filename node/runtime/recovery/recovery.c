@@ -69,6 +69,10 @@ static int on_note(void *context, const char *name, struct gs_slice bytes) {
     struct recovery *recovery = context;
     const int error =
         step(recovery, (struct gs_core_event){.type = GS_CORE_NOTE, .note = {.name = name, .bytes = bytes}});
+    if (error == GS_ECLUSTER) { /* an empty log does not show its cluster */
+        return gs_problem_set(recovery->problem, error, NULL,
+                              "the note %s belongs to another cluster; correct GS_CLUSTER or GS_SHARD", name);
+    }
     return error == 0 || error == GS_ENOMEM
                ? error
                : gs_problem_set(recovery->problem, GS_EINVAL, NULL,

@@ -12,6 +12,7 @@ from support.builders import increment
 from support.cluster import REGIONS, Cluster
 from support.notes import database_of
 from support.postgres import Postgres
+from support.splitting import step
 from support.waits import wait_for
 
 PROGRAM = sys.argv.pop(1)
@@ -103,11 +104,32 @@ class WrongSettings(unittest.TestCase):
         del self.node.extra["GS_TRUST_FILE"]
         self.check_salvage()
 
-    def test_another_shard_without_the_row_that_names_it(self) -> None:
+    def test_an_empty_log_with_saved_writes(self) -> None:
+        self.begin()
+        self.peer.stop()
+        self.node.start()
+        self.node.write("player/ada", increment("/gold"))
+        self.node.stop()
+        with database_of(self.node) as database:
+            last = database.execute("SELECT hex(origin), first_seq FROM delta_log ORDER BY position DESC").fetchone()
+        self.assertIn("Done", self.salvage("--yes", "--rejected", f"{last[0]}:{last[1]}").stdout)
+        with database_of(self.node) as database, database:  # as if the log had been set aside
+            database.execute("DELETE FROM delta_log")
+        self.node.extra["GS_CLUSTER"] = "other"
+        self.assert_named("GS_CLUSTER", self.node.start_refused())
+
+    def test_a_successor_of_a_split(self) -> None:
+        self.begin()
+        step(self.node, "--seal", "2", "--split", "first")
+        self.node.extra["GS_SHARD"] = "1/2"
+        step(self.node, "--become", "1/2", "--split", "first")
+        self.check_cluster_names()
+        self.assertIn("nothing to do", self.salvage("--yes").stdout)
+
+    def test_another_shard_that_only_the_log_contradicts(self) -> None:
         self.begin()
         with database_of(self.node) as database, database:
-            database.execute("PRAGMA ignore_check_constraints = ON")
-            self.assertEqual(database.execute("UPDATE shard SET shard_index = 7").rowcount, 1)
+            self.assertEqual(database.execute("UPDATE shard SET shard_count = 2").rowcount, 1)
         self.node.extra["GS_SHARD"] = "0/2"
         self.assert_named("GS_SHARD", self.node.start_refused())
 
