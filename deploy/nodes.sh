@@ -105,7 +105,7 @@ node_settings() {
     for name in $("$binary" serve --help | sed -n 's/^  \([A-Z][A-Z0-9_]*\) .*/\1/p'); do
         case $name in
         *_ADDR | GS_REGION | GS_CLUSTER | GS_LOCATION | GS_SEEDS | GS_KEY_FILE | GS_TRUST_FILE | GS_DATA_DIR) ;;
-        DATABASE_URL | REDIS_URL | GS_STANDBY | GS_SHARD | GS_SPLIT) ;;
+        GS_KEY | GS_TRUST | DATABASE_URL | REDIS_URL | GS_STANDBY | GS_SHARD | GS_SPLIT) ;;
         GS_TRUSTED_PROXIES | JWT_SECRET* | JWT_DENY_FILE) ;;
         *) [[ -z ${!name-} ]] || echo "$name" ;;
         esac

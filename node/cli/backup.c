@@ -12,6 +12,7 @@
 #include "node/cli/progress.h"
 #include "node/history/past.h"
 #include "node/model/shard_cluster.h"
+#include "node/runtime/config/key_variable.h"
 #include "node/runtime/config/single_region.h"
 #include "node/store/engine.h"
 #include "node/store/last_backup.h"
@@ -20,9 +21,11 @@
 
 #include <inttypes.h>
 #include <limits.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 static const char *setting(const char *flag, const char *name, const char *otherwise) {
     const char *value = flag != NULL ? flag : getenv(name);
@@ -30,7 +33,30 @@ static const char *setting(const char *flag, const char *name, const char *other
 }
 
 static bool is_single_region(const struct gs_backup_location *place, char ret_trust_file[PATH_MAX]) {
-    return setting(NULL, "GS_REGION", NULL) == NULL && gs_single_region_find(place->data_dir, ret_trust_file);
+    return setting(NULL, "GS_REGION", NULL) == NULL &&
+           (gs_single_region_find(place->data_dir, ret_trust_file) || gs_key_variable() != NULL);
+}
+
+/* Finds the trust list in the same way as `globalstate serve`. `own_file` is NULL unless the region is a single one.
+ * Returns 1 if there is a list, 0 if there is none, or an error. */
+static int read_trust(const char *flag, const char *own_file, struct gs_trust *ret_trust, struct gs_problem *problem) {
+    const char *file = setting(flag, "GS_TRUST_FILE", NULL);
+    const char *text = flag == NULL ? setting(NULL, "GS_TRUST", NULL) : NULL;
+    int error = 0;
+    if (file != NULL && text != NULL) {
+        error = gs_problem_set(problem, GS_EINVAL, NULL,
+                               "GS_TRUST cannot be combined with GS_TRUST_FILE; set only one of them");
+    } else if (file != NULL || text != NULL || (own_file != NULL && access(own_file, F_OK) == 0)) {
+        error = gs_trust_read(text, file != NULL ? file : own_file, ret_trust, problem);
+    } else if (own_file != NULL) {
+        struct gs_key_pair pair;
+        error = gs_key_read(gs_key_variable(), "", &pair, problem);
+        error = error != 0 ? error : gs_trust_of_key(GS_SINGLE_REGION, &pair.public_key, ret_trust, problem);
+        sodium_memzero(&pair, sizeof pair);
+    } else {
+        return 0;
+    }
+    return error != 0 ? error : 1;
 }
 
 /* Locates the store in the same way as `globalstate serve`. */
@@ -123,7 +149,8 @@ int gs_cli_backup(int argc, char **argv) {
         {"store", "store to back up (default: DATABASE_URL, else globalstate.db in the data directory)",
          .value = &store},
         {"data-dir", "the node's data directory (default: GS_DATA_DIR, else ./data)", .value = &data_dir},
-        {"trust-file", "trust file for verifying signatures (default: GS_TRUST_FILE)", .value = &trust_file},
+        {"trust-file", "trust file for verifying signatures (default: GS_TRUST_FILE or GS_TRUST)",
+         .value = &trust_file},
         {"check", "verify this existing backup instead", .value = &checked},
         gs_option_json(&json),
         {0},
@@ -144,13 +171,13 @@ int gs_cli_backup(int argc, char **argv) {
     find_place(store, data_dir, buffer, &from);
     char own_trust[PATH_MAX];
     const bool is_single = is_single_region(&from, own_trust);
-    trust_file = setting(trust_file, "GS_TRUST_FILE", is_single ? own_trust : NULL);
-    if (trust_file != NULL && gs_trust_file_read(trust_file, &trust, &problem) != 0) {
+    const int has_trust = read_trust(trust_file, is_single ? own_trust : NULL, &trust, &problem);
+    if (has_trust < 0) {
         return gs_cli_fail("backup", "%s", problem.detail);
     }
     const uint64_t made_ms = gs_wall_ms();
     int error = gs_backup_make(&from, path, setting(NULL, "GS_REGION", is_single ? GS_SINGLE_REGION : ""),
-                               trust_file != NULL ? &trust : NULL, check_keys, &backup, &problem);
+                               has_trust > 0 ? &trust : NULL, check_keys, &backup, &problem);
     if (error != 0) {
         gs_print_lines(stderr, gs_slice_make(backup.named.bytes, backup.named.length));
     } else {

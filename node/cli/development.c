@@ -77,7 +77,7 @@ static int prepare_trust(struct gs_development *development, struct gs_serve_con
     if (error != 0 || access(development->trust_file, F_OK) == 0) {
         return error;
     }
-    error = gs_key_file_read(config->key_file, &pair, problem);
+    error = gs_key_read(config->key_text, config->key_file, &pair, problem);
     if (error == 0) {
         const size_t length = gs_trust_line(config->region, &pair.public_key, line);
         error = gs_file_replace(development->trust_file, line, length, problem);
@@ -116,8 +116,12 @@ int gs_development_prepare(struct gs_development *development, struct gs_serve_c
         config->rate_player = config->has_rate_player ? config->rate_player : 0; /* tests are faster than players */
     }
     int error = make_directory(development, config, problem);
-    error = error != 0 || config->key_file != NULL ? error : prepare_key(development, config, problem);
-    error = error != 0 || config->trust_file != NULL ? error : prepare_trust(development, config, problem);
+    error = error != 0 || config->key_file != NULL || config->key_text != NULL
+                ? error
+                : prepare_key(development, config, problem);
+    error = error != 0 || config->trust_file != NULL || config->trust_text != NULL
+                ? error
+                : prepare_trust(development, config, problem);
     bool needs_secret = !config->auth_off && config->jwt_secret == NULL && config->jwt_secret_file == NULL;
     return error == 0 && needs_secret ? prepare_secret(development, config, problem) : error;
 }

@@ -1,6 +1,7 @@
 #include "node/cli/files.h"
 
 #include "node/auth/jwt.h"
+#include "node/runtime/config/stray.h"
 
 #include <globalstate/codec.h>
 #include <globalstate/text.h>
@@ -233,26 +234,55 @@ int gs_key_file_create(const char *path, struct gs_key_pair *ret_pair, struct gs
     return gs_key_file_write(path, ret_pair, problem);
 }
 
-int gs_key_file_read(const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem) {
-    struct gs_buffer text = {0};
-    uint8_t seed[GS_SEED_SIZE];
-    size_t length = 0;
-    int error = gs_file_read_line(path, &text, problem);
-    if (error == 0 && (sodium_base642bin(seed, sizeof seed, (const char *)text.bytes, text.length - 1, NULL, &length,
-                                         NULL, sodium_base64_VARIANT_ORIGINAL) != 0 ||
-                       length != sizeof seed)) {
-        error =
-            gs_problem_set(problem, GS_EINVAL, path, "%s does not contain a key created by `globalstate keygen`", path);
+/* Gives a variable's value the form of a file. Many platforms allow no line breaks in a value, or keep its quotes. */
+static int read_value(const char *value, struct gs_buffer *ret_text, struct gs_problem *problem) {
+    const struct gs_slice text = gs_stray_strip(gs_slice_make(value, strlen(value)));
+    const bool is_one_line = strcspn((const char *)text.bytes, "\r\n") >= text.length;
+    for (size_t i = 0; i < text.length; i++) {
+        const bool is_escape = text.bytes[i] == '\\' && i + 1 < text.length && text.bytes[i + 1] == 'n';
+        const bool ends_line = is_one_line && (is_escape || text.bytes[i] == ',' || text.bytes[i] == ';');
+        gs_buffer_byte(ret_text, ends_line ? '\n' : text.bytes[i]);
+        i += ends_line && is_escape ? 1 : 0;
     }
-    if (error == 0) {
+    normalize(ret_text);
+    return ret_text->failed == 0 ? 0 : gs_problem_set(problem, ret_text->failed, NULL, "out of memory");
+}
+
+static bool parse_key(const char *text, size_t length, struct gs_key_pair *ret_pair) {
+    uint8_t seed[GS_SEED_SIZE];
+    size_t size = 0;
+    const bool is_key =
+        length > 0 &&
+        sodium_base642bin(seed, sizeof seed, text, length, NULL, &size, NULL, sodium_base64_VARIANT_ORIGINAL) == 0 &&
+        size == sizeof seed;
+    if (is_key && ret_pair != NULL) {
         gs_key_pair_from_seed(seed, ret_pair);
     }
     sodium_memzero(seed, sizeof seed);
-    if (text.bytes != NULL) {
-        sodium_memzero(text.bytes, text.length);
+    return is_key;
+}
+
+int gs_key_read(const char *text, const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem) {
+    struct gs_buffer line = {0};
+    const char *source = text != NULL ? "GS_KEY" : path;
+    int error = text != NULL ? read_value(text, &line, problem) : gs_file_read_line(path, &line, problem);
+    if (text != NULL) {
+        trim(&line);
+        error = error != 0 ? error : end_line(&line);
+    } else if (error != 0 && parse_key(path, strcspn(path, "\r\n"), NULL)) {
+        gs_problem_set(problem, error, NULL, "the name of the key file is itself a key; only GS_KEY takes a key");
     }
-    gs_buffer_close(&text);
+    if (error == 0 && !parse_key((const char *)line.bytes, line.length - 1, ret_pair)) {
+        error = gs_problem_set(problem, GS_EINVAL, source, "%s does not contain a key created by `globalstate keygen`",
+                               source);
+    }
+    shorten(&line, 0);
+    gs_buffer_close(&line);
     return error;
+}
+
+int gs_key_file_read(const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem) {
+    return gs_key_read(NULL, path, ret_pair, problem);
 }
 
 size_t gs_trust_line(const char *region, const gs_public_key *key, char ret_line[GS_TRUST_LINE_SIZE]) {
@@ -261,17 +291,28 @@ size_t gs_trust_line(const char *region, const gs_public_key *key, char ret_line
     return (size_t)snprintf(ret_line, GS_TRUST_LINE_SIZE, "%s %s\n", region, text);
 }
 
-int gs_trust_file_read(const char *path, struct gs_trust *ret_trust, struct gs_problem *problem) {
-    struct gs_buffer text = {0};
-    int error = gs_file_read(path, TRUST_FILE_MAX, &text, problem);
+int gs_trust_of_key(const char *region, const gs_public_key *key, struct gs_trust *ret_trust,
+                    struct gs_problem *problem) {
+    char line[GS_TRUST_LINE_SIZE];
+    return gs_trust_parse(line, gs_trust_line(region, key, line), ret_trust, problem);
+}
+
+int gs_trust_read(const char *text, const char *path, struct gs_trust *ret_trust, struct gs_problem *problem) {
+    struct gs_buffer lines = {0};
+    const char *source = text != NULL ? "GS_TRUST" : path;
+    int error = text != NULL ? read_value(text, &lines, problem) : gs_file_read(path, TRUST_FILE_MAX, &lines, problem);
     if (error == 0) {
-        error = gs_trust_parse((const char *)text.bytes, text.length, ret_trust, problem);
+        error = gs_trust_parse((const char *)lines.bytes, lines.length, ret_trust, problem);
         if (error != 0) {
             struct gs_problem cause = *problem; /* its field is the line */
-            gs_problem_set(problem, error, path, "%s, %s: %s", path, cause.field, cause.detail);
-            gs_text_explain(contents(&text), problem);
+            gs_problem_set(problem, error, source, "%s, %s: %s", source, cause.field, cause.detail);
+            gs_text_explain(contents(&lines), problem);
         }
     }
-    gs_buffer_close(&text);
+    gs_buffer_close(&lines);
     return error;
+}
+
+int gs_trust_file_read(const char *path, struct gs_trust *ret_trust, struct gs_problem *problem) {
+    return gs_trust_read(NULL, path, ret_trust, problem);
 }

@@ -37,6 +37,8 @@ int gs_file_write_secret(const char *path, const void *bytes, size_t length, str
 
 /* Key files hold one line: the 32-byte seed, base64. */
 int gs_key_file_read(const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem);
+/* Reads `text`, the value of GS_KEY, or the file if `text` is NULL. No problem contains the key. */
+int gs_key_read(const char *text, const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem);
 void gs_key_generate(struct gs_key_pair *ret_pair);
 /* Errors as gs_file_write_secret. */
 int gs_key_file_write(const char *path, const struct gs_key_pair *pair, struct gs_problem *problem);
@@ -48,5 +50,11 @@ enum { GS_TRUST_LINE_SIZE = GS_REGION_NAME_MAX + 47 };
 size_t gs_trust_line(const char *region, const gs_public_key *key, char ret_line[GS_TRUST_LINE_SIZE]);
 /* A trust file; on failure the problem names the line. GS_EIO, GS_ETOOBIG, GS_EINVAL, GS_ENOMEM. */
 int gs_trust_file_read(const char *path, struct gs_trust *ret_trust, struct gs_problem *problem);
+/* Reads `text`, the value of GS_TRUST, or the file if `text` is NULL. In a value without line breaks, a comma, a
+ * semicolon or the two characters `\n` end a line. */
+int gs_trust_read(const char *text, const char *path, struct gs_trust *ret_trust, struct gs_problem *problem);
+/* The trust list of a region that has no peers and has never changed its key. */
+int gs_trust_of_key(const char *region, const gs_public_key *key, struct gs_trust *ret_trust,
+                    struct gs_problem *problem);
 
 #endif

@@ -2,6 +2,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/http_client.h"
 #include "node/runtime/config/config.h"
+#include "node/runtime/config/key_variable.h"
 #include "node/store/cache_budget.h"
 
 #include <sodium.h>
@@ -106,6 +107,7 @@ int main(int argc, char **argv) {
         gs_print_to(stderr, "globalstate: libsodium could not be initialized\n");
         return 1;
     }
+    gs_key_variable_take();
     gs_serve_config_trim(argc, argv);
     if (argc < 2) {
         print_help(stderr);

@@ -102,14 +102,15 @@ struct service {
 /* The region that a node is told to be must be the one its key stands for. */
 static int check_identity(const struct service *service, const struct gs_trust *trust, struct gs_problem *problem) {
     const struct gs_trust_entry *ours = gs_trust_find_key(trust, &service->keys.public_key);
+    const char *key = service->config.key_text != NULL ? "GS_KEY" : service->config.key_file;
     if (ours == NULL || ours->revoked) {
         return gs_problem_set(problem, GS_EUNTRUSTED, "GS_TRUST_FILE", "%s %s the key in %s",
-                              service->config.trust_file, ours == NULL ? "does not list" : "revokes",
-                              service->config.key_file);
+                              service->config.trust_text != NULL ? "GS_TRUST" : service->config.trust_file,
+                              ours == NULL ? "does not list" : "revokes", key);
     }
     if (strcmp(ours->region, service->config.region) != 0) {
-        return gs_problem_set(problem, GS_EINVAL, "GS_REGION", "the key in %s belongs to region %s, not %s",
-                              service->config.key_file, ours->region, service->config.region);
+        return gs_problem_set(problem, GS_EINVAL, "GS_REGION", "the key in %s belongs to region %s, not %s", key,
+                              ours->region, service->config.region);
     }
     return 0;
 }
@@ -208,16 +209,16 @@ static int read_keys(struct service *service, struct gs_problem *problem) {
         service->own_key = (struct gs_own_key){.config = config, .pair = &service->keys, .trust = &service->trust};
         return gs_own_key_read(&service->own_key, problem);
     }
-    const int error = gs_key_file_read(config->key_file, &service->keys, problem);
-    return error != 0 ? error : gs_trust_file_read(config->trust_file, &service->trust, problem);
+    const int error = gs_key_read(config->key_text, config->key_file, &service->keys, problem);
+    return error != 0 ? error : gs_trust_read(config->trust_text, config->trust_file, &service->trust, problem);
 }
 
 static int read_files(struct service *service, struct gs_problem *problem) {
     int error = read_keys(service, problem);
-    if (error == 0) {
+    if (error == 0 && service->config.key_file != NULL) {
         gs_secret_warn_if_readable(service->config.key_file);
-        error = check_identity(service, &service->trust, problem);
     }
+    error = error == 0 ? check_identity(service, &service->trust, problem) : error;
     error = error == 0 ? make_data_dir(service->config.data_dir, problem) : error;
     return error == 0 ? read_local_timeline(service, problem) : error;
 }
@@ -319,6 +320,14 @@ static void warn_of_two_keys(const struct gs_trust *trust) {
 static void reload_trust(struct service *service) {
     struct gs_trust trust = {0};
     struct gs_problem problem = {0};
+    if (service->config.trust_text != NULL) {
+        gs_log(GS_LOG_INFO, "trust_unchanged", "the trust list is in GS_TRUST, so only a restart changes it");
+        return;
+    }
+    if (service->own_key.lacks_trust_file && !service->own_key.is_bound &&
+        access(service->config.trust_file, F_OK) != 0) {
+        return; /* a standby creates the file when it takes over */
+    }
     int error = gs_trust_file_read(service->config.trust_file, &trust, &problem);
     if (error == 0) {
         error = check_identity(service, &trust, &problem);
@@ -389,6 +398,15 @@ static void finish_loading(struct service *service) {
     }
 }
 
+/* A single region's new key is for the process that finds the database unused. Any other one would add a second key. */
+static bool is_standby_without_key(const struct service *service) {
+    struct gs_lease_status lease = {0};
+    if (service->lease != NULL && service->own_key.lacks_key_file) {
+        gs_lease_get_status(service->lease, &lease);
+    }
+    return lease.has_stood_by && !service->own_key.is_bound;
+}
+
 /* Ready is a node that takes requests, a standby, or one that waits for its database and can be asked why. The watchdog
  * hears from the loop, and from a recovery that the loop waits for: a node whose loop hangs is silent. */
 static void on_beat(uv_timer_t *timer) {
@@ -397,6 +415,10 @@ static void on_beat(uv_timer_t *timer) {
     uint64_t now_ms = gs_mono_ms();
     bool is_standby = service->lease != NULL && gs_lease_role(service->lease) != GS_ROLE_ACTIVE;
     gs_gateway_status(gs_node_gateway(service->node), &status);
+    if (!service->stopping && is_standby_without_key(service)) {
+        on_failed(service, "another process runs this region, and this standby lacks its key; set GS_KEY to the "
+                           "contents of that process's main.key (docs/runbook.md, \"The key is missing\")");
+    }
     if (service->is_loading && !service->stopping) {
         finish_loading(service);
     }
@@ -419,7 +441,8 @@ static void begin_beats(struct service *service) {
     }
     uv_timer_init(&service->loop, &service->beat);
     service->beat.data = service;
-    if (getenv("NOTIFY_SOCKET") != NULL || service->is_loading) {
+    if (getenv("NOTIFY_SOCKET") != NULL || service->is_loading ||
+        (service->lease != NULL && service->own_key.lacks_key_file)) {
         uv_timer_start(&service->beat, on_beat, 0, every_ms);
     }
 }
@@ -814,7 +837,8 @@ int gs_cli_serve(int argc, char **argv) {
         uv_loop_close(&service.loop);
     }
     if (error != 0) {
-        gs_log(GS_LOG_ERROR, "failed", "%s", problem.detail);
+        gs_log(GS_LOG_ERROR, "failed", "%s%s", problem.detail,
+               service.config.is_single_region ? gs_own_key_advise(&service.own_key, error) : "");
         service.status = 1;
     }
     int refused = error;

@@ -57,7 +57,8 @@ static int run(const struct task *task, const struct gs_serve_config *config) {
     struct gs_key_pair keys;
     struct gs_split_region region;
     /* The key only helps to recognize the data directory of another region. */
-    const bool has_key = config->key_file != NULL && gs_key_file_read(config->key_file, &keys, &problem) == 0;
+    const bool has_key = (config->key_text != NULL || config->key_file != NULL) &&
+                         gs_key_read(config->key_text, config->key_file, &keys, &problem) == 0;
     sodium_memzero(keys.secret_key, sizeof keys.secret_key);
     const struct gs_split_settings settings = {.url = config->database_url,
                                                .data_dir = config->data_dir,

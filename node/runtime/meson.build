@@ -5,6 +5,7 @@ runtime_lib = static_library(
   files(
     'config/config.c',
     'config/injected.c',
+    'config/key_variable.c',
     'config/single_region.c',
     'config/stray.c',
     'config/type_list.c',

@@ -13,7 +13,7 @@ import sys
 from typing import Any, Callable
 
 PLACE = re.compile(r"(<!-- table: (\w+) -->\n).*?(<!-- end of table -->)", re.S)
-SETTING = re.compile(r"^  (\w+) +--([\w-]+) +(.*?)(?: \((?:(\d+) to (\d+))?(?:, )?(?:default ([^()]*))?\))?$")
+SETTING = re.compile(r"^  (\w+) +(?:--([\w-]+) +)?(.*?)(?: \((?:(\d+) to (\d+))?(?:, )?(?:default ([^()]*))?\))?$")
 METHODS = ("get", "post", "put", "patch", "delete")
 SUBCOMMANDS = {"token": ("revoke",)}  # with options of their own
 DEFAULT_URL = " (default http://127.0.0.1:8087)"
@@ -55,7 +55,7 @@ def settings(program: str, _: Any) -> str:
             given = f"`{default}`" if default else ""
             if least:
                 given += f" ({int(least):,} to {int(most):,})" if int(most) < 1 << 40 else f" (at least {int(least):,})"
-            sections[-1][1].append((f"`{name}`, `--{flag}`", given.strip(), cell(meaning)))
+            sections[-1][1].append((f"`{name}`, `--{flag}`" if flag else f"`{name}`", given.strip(), cell(meaning)))
         elif line.startswith("  "):
             sys.exit(f"reference.py: not understood in the settings: {line}")
         elif line:

@@ -66,6 +66,7 @@ def command_line(version: Version) -> Iterator[str]:
         yield from (f"{command} {word}" for word in re.findall(rf"^(?:usage:)? +globalstate {command} ([a-z]+)",
                                                                done.stdout, re.M))
         yield from (f"{command} {flag}" for flag in re.findall(r"^  (--[a-z][\w-]*)", done.stdout, re.M))
+        yield from (f"setting {name}" for name in re.findall(r"^  (GS_\w+) {24,}\w", done.stdout, re.M))  # no flag
         for name, flag, text in re.findall(r"^  ([A-Z]\w+) +(--[\w-]+)(.*)", done.stdout, re.M):
             yield f"setting {name} is {flag}"
             yield from (f"setting {name} defaults to {value}" for value in re.findall(r"default (\S+)\)$", text))

@@ -6,6 +6,7 @@
 #include "node/model/shard_cluster.h"
 #include "node/model/split_setting.h"
 #include "node/runtime/config/injected.h"
+#include "node/runtime/config/key_variable.h"
 #include "node/runtime/config/single_region.h"
 #include "node/runtime/config/stray.h"
 #include "node/runtime/config/type_list.h"
@@ -36,6 +37,8 @@ enum setting {
     SEEDS,
     KEY_FILE,
     TRUST_FILE,
+    KEY,
+    TRUST,
     DATA_DIR,
     DATABASE_URL,
     SCHEMAS,
@@ -113,7 +116,7 @@ enum setting {
 
 static const struct {
     const char *name;     /* environment variable */
-    const char *flag;     /* --flag VALUE */
+    const char *flag;     /* --flag VALUE; NULL: none */
     const char *fallback; /* NULL: none */
     const char *help;
     uint64_t least, most; /* of a number; most 0: not one */
@@ -148,6 +151,9 @@ static const struct {
                   "the region's secret key, from `globalstate keygen` (required in a cluster)"},
     [TRUST_FILE] = {"GS_TRUST_FILE", "trust-file", NULL,
                     "public keys of all regions, one per line; reloaded on SIGHUP (required in a cluster)"},
+    [KEY] = {"GS_KEY", NULL, NULL, "the key itself, instead of GS_KEY_FILE"},
+    [TRUST] = {"GS_TRUST", NULL, NULL,
+               "the lines of the trust file, instead of GS_TRUST_FILE; commas may separate them"},
     [DATA_DIR] = {"GS_DATA_DIR", "data-dir", "data", "directory for the SQLite store and the node's other files",
                   .section = "Storage"},
     [DATABASE_URL] = {"DATABASE_URL", "database-url", NULL,
@@ -335,7 +341,9 @@ static void print_help(void) {
         if (settings[i].section != NULL) {
             printf("\n%s\n", settings[i].section);
         }
-        printf("  %-22s --%-20s %s", settings[i].name, settings[i].flag, settings[i].help);
+        const char *flag = settings[i].flag;
+        printf("  %-22s %2s%-20s %s", settings[i].name, flag != NULL ? "--" : "", flag != NULL ? flag : "",
+               settings[i].help);
         const char *fallback = settings[i].fallback;
         bool has_default = fallback != NULL && fallback[0] != '\0';
         if (settings[i].most != 0) {
@@ -374,7 +382,7 @@ static int check_environment(struct gs_problem *problem) {
 
 static int find_flag(const char *name) {
     for (int i = 0; i < SETTING_COUNT; i++) {
-        if (strcmp(name, settings[i].flag) == 0) {
+        if (settings[i].flag != NULL && strcmp(name, settings[i].flag) == 0) {
             return i;
         }
     }
@@ -716,8 +724,8 @@ static bool lacks_token_keys(const char *values[SETTING_COUNT]) {
 
 /* Returns the name of a given setting that rules out a single region, or NULL. */
 static const char *find_cluster_setting(const char *values[SETTING_COUNT]) {
-    static const enum setting list[] = {REGION, KEY_FILE, TRUST_FILE, SEEDS,   CLUSTER,
-                                        SHARD,  SPLIT,    TIMELINE,   STANDBY, AWAIT_PEER};
+    static const enum setting list[] = {REGION, KEY_FILE, TRUST_FILE, SEEDS,     CLUSTER,
+                                        SHARD,  SPLIT,    TIMELINE,   AWAIT_PEER};
     for (size_t i = 0; i < sizeof list / sizeof list[0]; i++) {
         if (is_given(values, list[i]) && is_set(values, list[i])) {
             return settings[list[i]].name;
@@ -730,8 +738,9 @@ static bool is_missing(const char *values[SETTING_COUNT], enum setting setting, 
     if (setting == JWT_SECRET) {
         return !is_development && lacks_token_keys(values);
     }
-    const bool needs_file =
-        (setting == KEY_FILE || setting == TRUST_FILE) && (!is_development || is_given(values, setting));
+    const bool lacks_text =
+        (setting == KEY_FILE && !is_set(values, KEY)) || (setting == TRUST_FILE && !is_set(values, TRUST));
+    const bool needs_file = lacks_text && (!is_development || is_given(values, setting));
     const bool needs_claim =
         (setting == JWKS_ISSUER || setting == JWKS_AUDIENCE) && (is_set(values, JWKS_URL) || is_set(values, JWKS_FILE));
     return (setting == REGION || setting == CLUSTER || needs_file || needs_claim) && !is_set(values, setting);
@@ -741,7 +750,10 @@ static void advise_on_identity(const char *values[SETTING_COUNT], struct gs_buff
     char trust_file[PATH_MAX];
     const char *obstacle = find_cluster_setting(values);
     const char *region = is_set(values, REGION) ? values[REGION] : "eu-west";
-    if (values[DATA_DIR] != NULL && gs_single_region_find(values[DATA_DIR], trust_file)) {
+    if (is_set(values, KEY)) {
+        gs_buffer_printf(advice, ". With GS_KEY, a region of a cluster needs GS_REGION (" GS_SINGLE_REGION
+                                 " if it began as a single region), and the lines of the trust file in GS_TRUST");
+    } else if (values[DATA_DIR] != NULL && gs_single_region_find(values[DATA_DIR], trust_file)) {
         gs_buffer_printf(advice,
                          ". To continue the region in the data directory, set GS_REGION=" GS_SINGLE_REGION
                          " GS_KEY_FILE=%s" GS_SINGLE_REGION_KEY " GS_TRUST_FILE=%s",
@@ -787,16 +799,27 @@ static int check_complete(const char *values[SETTING_COUNT], bool is_development
     return error;
 }
 
+static int read_file_or_text(const char *values[SETTING_COUNT], enum setting file, enum setting text,
+                             const char **ret_file, const char **ret_text, struct gs_problem *problem) {
+    if (is_set(values, file) && is_set(values, text)) {
+        return gs_problem_set(problem, GS_EINVAL, settings[text].name,
+                              "cannot be combined with %s; set only one of them", settings[file].name);
+    }
+    *ret_file = values[text] == NULL ? values[file] : NULL;
+    *ret_text = values[text];
+    return 0;
+}
+
 static int read_identity(const char *values[SETTING_COUNT], struct gs_serve_config *config,
                          struct gs_problem *problem) {
     config->region = values[REGION];
-    config->key_file = values[KEY_FILE];
-    config->trust_file = values[TRUST_FILE];
     config->cluster = values[CLUSTER];
     if (is_set(values, REGION) && !gs_region_name_valid(config->region, strlen(config->region))) {
         return gs_problem_set(problem, GS_EINVAL, settings[REGION].name, "\"%s\" is not a region name", config->region);
     }
-    return 0;
+    const int error = read_file_or_text(values, KEY_FILE, KEY, &config->key_file, &config->key_text, problem);
+    return error != 0 ? error
+                      : read_file_or_text(values, TRUST_FILE, TRUST, &config->trust_file, &config->trust_text, problem);
 }
 
 /* An empty flag counts as absent, like an empty variable. */
@@ -856,7 +879,7 @@ static int check_stray_characters(const char *values[SETTING_COUNT], struct gs_s
             return gs_problem_set(problem, GS_EINVAL, settings[i].name, "the value %s, so no token would match it",
                                   stray);
         }
-        config->suspicions[i] = stray;
+        config->suspicions[i] = i == KEY || i == TRUST ? NULL : stray; /* their readers ignore such characters */
     }
     return 0;
 }
@@ -997,8 +1020,9 @@ static int use_single_region_defaults(const char *values[SETTING_COUNT], struct 
     config->is_single_region = true;
     config->data_dir = values[DATA_DIR];
     values[REGION] = GS_SINGLE_REGION;
-    int error = in_data_dir(config, "", GS_SINGLE_REGION_KEY, &values[KEY_FILE]);
-    error = error != 0 ? error : in_data_dir(config, "", GS_SINGLE_REGION_TRUST, &values[TRUST_FILE]);
+    int error = is_set(values, KEY) ? 0 : in_data_dir(config, "", GS_SINGLE_REGION_KEY, &values[KEY_FILE]);
+    error = error != 0 || is_set(values, TRUST) ? error
+                                                : in_data_dir(config, "", GS_SINGLE_REGION_TRUST, &values[TRUST_FILE]);
     return error == 0 ? 0 : gs_problem_set(problem, error, settings[DATA_DIR].name, "out of memory");
 }
 
@@ -1014,14 +1038,14 @@ static void identify_log(const char *values[SETTING_COUNT]) {
 
 static void read_environment(const char *values[SETTING_COUNT]) {
     for (int i = 0; i < SETTING_COUNT; i++) {
-        const char *value = getenv(settings[i].name);
+        const char *value = i == KEY ? gs_key_variable() : getenv(settings[i].name);
         values[i] = value != NULL && value[0] != '\0' ? value : settings[i].fallback;
     }
 }
 
 /* An issuer or audience that is only a line ending counts as empty. */
 static bool keeps_cr(int setting, const char *value) {
-    return setting == CLUSTER || setting == JWT_SECRET ||
+    return setting == CLUSTER || setting == JWT_SECRET || setting == TRUST ||
            ((setting == JWT_ISSUER || setting == JWT_AUDIENCE) && value[strspn(value, "\r\n")] != '\0');
 }
 
@@ -1050,7 +1074,8 @@ int gs_serve_config_read_storage(int argc, char **argv, struct gs_serve_config *
     int error = read_flags(argc, argv, values, &config->is_development, problem);
     error = error != 0 ? error : read_shard(optional(values, SHARD), config, problem);
     config->cluster = values[CLUSTER];
-    config->key_file = values[KEY_FILE];
+    error =
+        error != 0 ? error : read_file_or_text(values, KEY_FILE, KEY, &config->key_file, &config->key_text, problem);
     config->database_url = config->database_url != NULL ? config->database_url : values[DATABASE_URL];
     if (error == 0 &&
         gs_serve_config_set_data_dir(config, config->data_dir != NULL ? config->data_dir : values[DATA_DIR]) != 0) {

@@ -48,14 +48,15 @@ struct gs_serve_config {
     uint32_t seed_count;
     const char *key_file;
     const char *trust_file;
-    const char *jwt_secret;          /* NULL if none is given */
-    const char *jwt_secret_file;     /* NULL if none is given, or the secret itself is */
-    bool two_secrets;                /* both were given */
-    const char *jwt_public_key_file; /* NULL if none is given */
-    const char *jwt_keys_file;       /* NULL if none is given */
-    const char *jwt_deny_file;       /* NULL if none is given */
-    const char *jwt_issuer;          /* NULL: not checked */
-    const char *jwt_audience;        /* NULL: not checked */
+    const char *key_text, *trust_text; /* GS_KEY and GS_TRUST, or NULL; with one of them, its file is NULL */
+    const char *jwt_secret;            /* NULL if none is given */
+    const char *jwt_secret_file;       /* NULL if none is given, or the secret itself is */
+    bool two_secrets;                  /* both were given */
+    const char *jwt_public_key_file;   /* NULL if none is given */
+    const char *jwt_keys_file;         /* NULL if none is given */
+    const char *jwt_deny_file;         /* NULL if none is given */
+    const char *jwt_issuer;            /* NULL: not checked */
+    const char *jwt_audience;          /* NULL: not checked */
     struct {
         const char *url, *file;             /* at most one; without either, all members are NULL */
         const char *issuer, *audience;      /* required with `url` or `file` */

@@ -9,5 +9,5 @@ static bool exists(const char *data_dir, const char *file, char ret_path[PATH_MA
 
 bool gs_single_region_find(const char *data_dir, char ret_trust_file[PATH_MAX]) {
     char key_file[PATH_MAX];
-    return exists(data_dir, GS_SINGLE_REGION_KEY, key_file) && exists(data_dir, GS_SINGLE_REGION_TRUST, ret_trust_file);
+    return exists(data_dir, GS_SINGLE_REGION_TRUST, ret_trust_file) && exists(data_dir, GS_SINGLE_REGION_KEY, key_file);
 }

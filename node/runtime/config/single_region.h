@@ -11,7 +11,7 @@
 #define GS_SINGLE_REGION_KEY "/" GS_SINGLE_REGION ".key"
 #define GS_SINGLE_REGION_TRUST "/" GS_SINGLE_REGION ".trust"
 
-/* Returns true if `data_dir` has both files, and sets the path of the trust file. */
+/* Returns true if `data_dir` has both files. Sets the path of the trust file in any case. */
 bool gs_single_region_find(const char *data_dir, char ret_trust_file[PATH_MAX]);
 
 #endif

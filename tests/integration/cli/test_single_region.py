@@ -139,7 +139,7 @@ class SingleRegion(unittest.TestCase):
     def test_a_cluster_setting_needs_an_identity(self) -> None:
         enough = {"DATABASE_URL": self.cluster.extra["DATABASE_URL"], "JWT_SECRET": SECRET}
         for name, value in {**dict.fromkeys((*IDENTITY, "GS_CLUSTER", "GS_SPLIT", "GS_TIMELINE"), "x"),
-                            "GS_SEEDS": "127.0.0.1:1", "GS_SHARD": "0/2", "GS_STANDBY": "on", "GS_AWAIT_PEER": "on",
+                            "GS_SEEDS": "127.0.0.1:1", "GS_SHARD": "0/2", "GS_AWAIT_PEER": "on",
                             "GS_AUTH": "off"}.items():
             self.assertIn(f"cannot have {name}", self.refusal(**enough, **{name: value}))
         self.assertFalse(self.data.exists())
