@@ -90,7 +90,7 @@ class Case(unittest.TestCase):
         wait_for("two files", lambda: self.fill() and len(self.files() - before) >= 2, SECONDS)
         self.node.stop()
         self.node.start()  # a recovery drops the keys that are in files
-        oldest = "SELECT coalesce(min(first), 0) FROM kept_entries"
+        oldest = "SELECT coalesce(min(first), 0) FROM kept_entries WHERE journal = 0"
         wait_for("a checkpoint without the key", lambda: self.fill() and int(self.query(oldest)[0]) > 1, SECONDS,
                  every=0.2)
         return self.files() - before
