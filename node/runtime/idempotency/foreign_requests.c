@@ -30,17 +30,14 @@ static struct sorting make_sorting(struct gs_old_requests *requests, const struc
 }
 
 /* The clock tells the event from one of another history with the same origin and number. */
-static int find_event(struct gs_store *store, const struct gs_idempotency_entry *entry, struct gs_arena *arena) {
+static int find_event(struct gs_store *store, const struct gs_idempotency_entry *entry) {
     struct gs_buffer bytes = {0};
     struct gs_record record;
     struct gs_batch_head head = {.count = 0};
-    struct gs_event *events = NULL;
     int error = store->methods->read_event(store, &entry->origin, entry->seq, &bytes);
     error = error != 0 ? error : gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &record);
     error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
-    error = error != 0 ? error : gs_batch_decode(&head, arena, &events);
-    const uint64_t index = entry->seq - head.first_seq;
-    error = error == 0 && (index >= head.count || events[index].clock != entry->clock) ? GS_ENOTFOUND : error;
+    error = error == 0 && (entry->clock < head.clock_first || entry->clock > head.clock_last) ? GS_ENOTFOUND : error;
     gs_buffer_close(&bytes);
     return error;
 }
@@ -54,8 +51,8 @@ static int judge_entry(void *context, struct gs_slice bytes) {
     const struct gs_idempotency_entry *entry = gs_idempotency_read(&reader, &arena);
     const int error = entry == NULL || entry->seq == GS_IDEMPOTENCY_REVOKED         ? GS_EINVAL
                       : gs_vector_seq(sorting->heads, &entry->origin) >= entry->seq ? 0
-                      : sorting->store != NULL ? find_event(sorting->store, entry, &arena)
-                                               : GS_ENOTFOUND;
+                      : sorting->store != NULL                                      ? find_event(sorting->store, entry)
+                                                                                    : GS_ENOTFOUND;
     gs_arena_close(&arena);
     sorting->error = error == GS_ESTORE ? error : sorting->error;
     return error == 0 ? OWN : error == GS_ENOTFOUND ? FOREIGN : UNDECIDED;

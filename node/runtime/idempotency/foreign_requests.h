@@ -6,7 +6,7 @@
  * expires like any other file. The events identify the log, so this needs no mark, which a copy of a store would share
  * and earlier releases would lack.
  *
- * The functions block. A file that cannot be judged or moved stays where it is. That is safe, because the core
+ * The functions block. A file that cannot be checked or moved stays where it is. That is safe, because the core
  * validates each entry against its log. */
 #ifndef GS_NODE_RUNTIME_IDEMPOTENCY_FOREIGN_REQUESTS_H
 #define GS_NODE_RUNTIME_IDEMPOTENCY_FOREIGN_REQUESTS_H
