@@ -195,18 +195,24 @@ static int verify_tails(struct gs_core *core) {
     return 0;
 }
 
-/* The newest incarnation of our own key that the log knows, or NULL. */
-static struct gs_origin_state *find_self(const struct gs_core *core) {
+/* Finds the newest incarnation of our own key that the log knows, which may be none, and the earliest. */
+static void find_self(struct gs_core *core) {
+    struct gs_own_incarnation *own = core->incarnation;
     struct gs_origin_state *self = NULL;
     for (uint32_t i = 0; i < core->origins.count; i++) {
         struct gs_origin_state *origin = core->origins.list[i];
-        bool ours = memcmp(&origin->key, &core->config.keys.public_key, sizeof origin->key) == 0;
-        if (ours &&
-            (self == NULL || memcmp(origin->incarnation.bytes, self->incarnation.bytes, GS_INCARNATION_SIZE) > 0)) {
+        if (memcmp(&origin->key, &core->config.keys.public_key, sizeof origin->key) != 0) {
+            continue;
+        }
+        if (self == NULL || memcmp(origin->incarnation.bytes, own->first.bytes, GS_INCARNATION_SIZE) < 0) {
+            own->first = origin->incarnation;
+        }
+        if (self == NULL || memcmp(origin->incarnation.bytes, self->incarnation.bytes, GS_INCARNATION_SIZE) > 0) {
             self = origin;
         }
     }
-    return self;
+    own->has_first = self != NULL;
+    core->origins.self = self;
 }
 
 int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) {
@@ -329,7 +335,7 @@ int gs_core_start(struct gs_core *core) {
     if (error != 0) {
         return error;
     }
-    core->origins.self = find_self(core);
+    find_self(core);
     const enum gs_verdict verdict = gs_evidence_weigh(core);
     core->start->is_witnessed = verdict == GS_VERDICT_COMPLETE || verdict == GS_VERDICT_LIKELY;
     core->start->asks_reachable = verdict == GS_VERDICT_LIKELY;

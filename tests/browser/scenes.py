@@ -117,6 +117,7 @@ def forked(program: str) -> Cluster:
             cluster[US].stop()
             shutil.rmtree(data)
             shutil.copytree(copy, data)
+            cluster[EU].reboot()
     cluster[US].start()
     return cluster
 

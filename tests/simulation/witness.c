@@ -54,8 +54,10 @@ void sim_witness_note(const struct sim_world *world, struct sim_node *node, bool
         if (has_database(world)) {
             node->witness = (struct gs_store_witness){
                 .state = GS_STORE_WITNESS_VALID, .origin = gs_core_origin(node->core), .directory = directory_of(node)};
-            node->last_write = (struct gs_last_write){
-                .incarnation = numbered.incarnation, .seq = numbered.stored.seq, .hash = numbered.stored.hash};
+            node->last_write = (struct gs_last_write){.first = numbered.first,
+                                                      .incarnation = numbered.incarnation,
+                                                      .seq = numbered.stored.seq,
+                                                      .hash = numbered.stored.hash};
         }
     }
 }

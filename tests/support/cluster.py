@@ -163,6 +163,10 @@ class Node:
         self.send_signal(number)
         return self.wait(expected=())
 
+    def reboot(self):
+        """The next start finds no record on tmpfs, and so cannot know that an image has replaced its whole disk."""
+        self.extra["GS_WITNESS_DIR"] = tempfile.mkdtemp(dir=self.cluster.witness)
+
     def log(self):
         if not os.path.exists(self.log_path):
             return ""

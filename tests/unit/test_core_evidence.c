@@ -45,7 +45,8 @@ static void set_records(struct scene *scene, enum record on_tmpfs, enum record o
     const struct gs_numbered *last = &scene->numbered[on_disk];
     config->has_numbered = on_tmpfs != MISSING;
     config->numbered = scene->numbered[on_tmpfs];
-    config->last_write = (struct gs_last_write){THIS_DIRECTORY, last->incarnation, last->stored.seq, last->stored.hash};
+    config->last_write =
+        (struct gs_last_write){THIS_DIRECTORY, last->first, last->incarnation, last->stored.seq, last->stored.hash};
 }
 
 static void set_witness(struct scene *scene, enum gs_store_witness_state state, uint64_t directory) {
@@ -155,16 +156,20 @@ static void test_the_record_of_an_earlier_incarnation_shows_no_loss(void **state
 }
 
 /* The node has written to another database meanwhile, in which it began a later incarnation. */
-static void test_an_intact_database_is_not_said_to_have_gone_back(void **state) {
-    struct scene *scene = open_scene(0);
+static void test_a_return_to_an_intact_database(void **state) {
     (void)state;
-    scene->numbered[AHEAD].incarnation = gs_incarnation_make(CORE_NOW_MS + 500, (const uint8_t[6]){0});
-    set_records(scene, AHEAD, AHEAD);
-    set_witness(scene, GS_STORE_WITNESS_VALID, THIS_DIRECTORY);
-    core_restart(&scene->fixture);
-    assert_false(continues(scene));
-    assert_false(core_stats(&scene->fixture).store_went_back);
-    close_scene(scene);
+    for (int was_copy = 0; was_copy < 2; was_copy++) {
+        struct scene *scene = open_scene(0);
+        struct gs_numbered *other = &scene->numbered[AHEAD];
+        other->incarnation = gs_incarnation_make(CORE_NOW_MS + 500, (const uint8_t[6]){0});
+        other->first = was_copy ? other->first : other->incarnation;
+        set_records(scene, AHEAD, AHEAD);
+        set_witness(scene, GS_STORE_WITNESS_VALID, THIS_DIRECTORY);
+        core_restart(&scene->fixture);
+        assert_int_equal(continues(scene), !was_copy);
+        assert_false(core_stats(&scene->fixture).store_went_back);
+        close_scene(scene);
+    }
 }
 
 int main(void) {
@@ -174,7 +179,7 @@ int main(void) {
         cmocka_unit_test(test_a_new_machine_listens_to_a_linked_peer),
         cmocka_unit_test(test_a_loss_outweighs_peers_that_have_nothing_more),
         cmocka_unit_test(test_the_record_of_an_earlier_incarnation_shows_no_loss),
-        cmocka_unit_test(test_an_intact_database_is_not_said_to_have_gone_back),
+        cmocka_unit_test(test_a_return_to_an_intact_database),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

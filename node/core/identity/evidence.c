@@ -45,6 +45,13 @@ static bool has_begun_here(const struct gs_core *core) {
     return own->has_noted && compare_with_self(core, &own->noted) == 0 && !is_moved && !is_replaced;
 }
 
+/* True if the directory has last served a log that began after this one, and thus is no copy of it. */
+static bool has_served_unrelated_log(const struct gs_core *core, const gs_incarnation *lost) {
+    const struct gs_last_write *last = &core->config.last_write;
+    return last->seq > 0 && memcmp(lost, &last->incarnation, sizeof *lost) == 0 &&
+           compare_with_self(core, &last->first) > 0;
+}
+
 enum gs_verdict gs_evidence_weigh(const struct gs_core *core) {
     GS_ASSERT(!core->mode.recovering);
     if (core->origins.self == NULL) {
@@ -56,8 +63,11 @@ enum gs_verdict gs_evidence_weigh(const struct gs_core *core) {
     const bool database_vouches = names_self && witness->state == GS_STORE_WITNESS_VALID;
     const bool machine_vouches = core->config.has_numbered && gs_numbered_vouches(core, &core->config.numbered);
     const gs_incarnation *lost = gs_evidence_find_loss(core);
-    if (lost != NULL) { /* an intact database has not gone back if the node has merely served another one meanwhile */
-        return database_vouches && compare_with_self(core, lost) != 0 ? GS_VERDICT_UNPROVEN : GS_VERDICT_WENT_BACK;
+    if (lost != NULL && (!database_vouches || compare_with_self(core, lost) == 0)) {
+        return GS_VERDICT_WENT_BACK;
+    }
+    if (lost != NULL) { /* the database is intact, but a copy of it may have continued the incarnation meanwhile */
+        return has_served_unrelated_log(core, lost) ? GS_VERDICT_ASK_ALL : GS_VERDICT_UNPROVEN;
     }
     if (has_witness && witness->directory == 0) { /* any standby may have continued the incarnation */
         return database_vouches || machine_vouches                          ? GS_VERDICT_COMPLETE

@@ -1,6 +1,7 @@
 #include "node/core/identity/numbered.h"
 
 #include "node/core/home/home.h"
+#include "node/core/identity/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/peer.h"
@@ -37,6 +38,7 @@ bool gs_core_get_numbered(const struct gs_core *core, struct gs_numbered *ret_nu
     ret_numbered->homes_progress = core->mode.catching_up && gs_numbered_has_more_homes(core)
                                        ? core->config.numbered.homes_progress
                                        : gs_homes_progress(core);
+    ret_numbered->first = core->incarnation->has_first ? core->incarnation->first : core->origins.self->incarnation;
     ret_numbered->has_erasures = gs_numbered_has_erasures(core);
     ret_numbered->sealed.seq = sealed->seq;
     ret_numbered->sealed.hash = sealed->hash;

@@ -23,13 +23,15 @@ struct gs_numbered {
         gs_hash hash;
     } stored, sealed;
     uint64_t homes_progress; /* gs_homes_progress, by which a start detects a log that lacks types with homes */
+    gs_incarnation first;    /* for gs_last_write; the record on tmpfs does not keep it */
     bool has_erasures;       /* gs_numbered_has_erasures */
 };
 
 /* This node's last stored batch according to its data directory. A disk can be copied or lag behind, so unlike
  * gs_numbered, this never proves that a log is complete. It can only show that a log has lost events. */
 struct gs_last_write {
-    uint64_t directory; /* a random id of the data directory; 0: there is no record */
+    uint64_t directory;   /* a random id of the data directory; 0: there is no record */
+    gs_incarnation first; /* the earliest incarnation of this key in that log, which tells unrelated logs apart */
     gs_incarnation incarnation;
     uint64_t seq; /* 0: no batch yet */
     gs_hash hash;

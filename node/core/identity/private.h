@@ -64,7 +64,9 @@ struct gs_own_incarnation {
     bool has_noted; /* the store has the metadata file GS_NOTE_SELF */
     gs_incarnation noted;
     gs_instance noted_machine;
-    bool must_note;             /* the metadata file GS_NOTE_SELF has to be written */
+    bool must_note; /* the metadata file GS_NOTE_SELF has to be written */
+    bool has_first;
+    gs_incarnation first;       /* the earliest incarnation of this key that the log had at the start */
     gs_incarnation latest_told; /* the latest incarnation of this key that a peer has reported */
 };
 

@@ -13,7 +13,7 @@
 /* Numbers are in native byte order. The checksum covers the preceding bytes, the key and the cluster. */
 struct contents {
     uint8_t directory[8];
-    gs_incarnation incarnation;
+    gs_incarnation first, incarnation;
     uint8_t seq[8];
     gs_hash hash;
     uint8_t sum[16];
@@ -29,7 +29,7 @@ struct gs_last_write_file {
 };
 
 static struct contents encode(const struct gs_last_write_file *file, const struct gs_last_write *record) {
-    struct contents contents = {.incarnation = record->incarnation, .hash = record->hash};
+    struct contents contents = {.first = record->first, .incarnation = record->incarnation, .hash = record->hash};
     memcpy(contents.directory, &record->directory, sizeof contents.directory);
     memcpy(contents.seq, &record->seq, sizeof contents.seq);
     crypto_generichash(contents.sum, sizeof contents.sum, (const uint8_t *)&contents, offsetof(struct contents, sum),
@@ -42,7 +42,7 @@ static bool load(struct gs_last_write_file *file) {
     if (pread(file->descriptor, &found, sizeof found, 0) != (ssize_t)sizeof found) {
         return false;
     }
-    file->stored = (struct gs_last_write){.incarnation = found.incarnation, .hash = found.hash};
+    file->stored = (struct gs_last_write){.first = found.first, .incarnation = found.incarnation, .hash = found.hash};
     memcpy(&file->stored.directory, found.directory, sizeof found.directory);
     memcpy(&file->stored.seq, found.seq, sizeof found.seq);
     const struct contents expected = encode(file, &file->stored);
@@ -97,6 +97,7 @@ void gs_last_write_expect(struct gs_last_write_file *file, const struct gs_numbe
     }
     file->expected = file->stored;
     if (numbered != NULL) {
+        file->expected.first = numbered->first;
         file->expected.incarnation = numbered->incarnation;
         file->expected.seq = numbered->sealed.seq;
         file->expected.hash = numbered->sealed.hash;

@@ -29,6 +29,8 @@ def problems(node):
 
 
 class ConfirmDisk(unittest.TestCase):
+    server = None  # a database server on the machine of eu-west
+
     def begin(self, database_url=None, **settings):
         """eu-west holds 100 gold and the home of item/a."""
         self.cluster = Cluster(PROGRAM, start=False, GS_ACK_INTERVAL="200", GS_CLOSE_AFTER="1000")
@@ -49,6 +51,8 @@ class ConfirmDisk(unittest.TestCase):
     def reboot(self):
         if self.eu.alive():
             self.eu.stop()
+        if self.server is not None:  # while it keeps running, its witness continues the incarnation
+            self.server.restart()
         self.eu.extra["GS_WITNESS_DIR"] = tempfile.mkdtemp(dir=self.cluster.witness)
         self.eu.start()
 
@@ -106,9 +110,8 @@ class ConfirmDisk(unittest.TestCase):
         self.check_confirmation()
 
     def test_postgresql(self):
-        server = Postgres()
-        self.addCleanup(server.close)
-        self.begin(server.create(EU))
+        self.server = self.enterContext(Postgres())
+        self.begin(self.server.create(EU))
         self.check_confirmation()
 
     def stop_a_region_with_standbys(self):

@@ -71,6 +71,7 @@ class Forks(unittest.TestCase):
         self.cluster[US].stop()
         shutil.rmtree(self.data(EU))
         shutil.copytree(copy, self.data(EU))
+        self.cluster[EU].reboot()
         self.branch = "second"
         self.alone("second", 4)
         self.meet(AP, "on-second", 5)
@@ -283,6 +284,7 @@ class Forks(unittest.TestCase):
         cursors = [eu.call("GET", "/events").json["next"], eu.call("GET", "/events?since=now").json["next"],
                    listen("now")["snapshot"]["cursor"]]
         self.replace_data(copy)
+        eu.reboot()
         eu.start()
         self.assertEqual(eu.call("PUT", "/subscriptions/early", {"types": ["world"], "from": cursors[0]}).status, 201)
         self.write(EU, "second", 25)

@@ -29,12 +29,9 @@ class Region(unittest.TestCase):
         self.cluster.start()
         self.cluster.wait_linked()
 
-    def reboot(self):
-        self.node.extra["GS_WITNESS_DIR"] = tempfile.mkdtemp(dir=self.cluster.witness)
-
     def replace_machine(self):
         self.node.extra["GS_DATA_DIR"] = tempfile.mkdtemp(dir=self.node.directory)
-        self.reboot()
+        self.node.reboot()
 
     def buy(self, key=None):
         """Checks that the event has a new id, and returns the node's origin."""
@@ -58,7 +55,7 @@ class Region(unittest.TestCase):
             self.node.stop(number)
             restore(earlier)
             if reboots:
-                self.reboot()
+                self.node.reboot()
             self.node.start()
             self.assertNotEqual(self.buy(), before)
             self.assertEqual(self.count_losses(), losses + 1)
@@ -82,7 +79,7 @@ class OnSqlite(Region):
         for content in (b"", b"\xff" * (self.data / "last-write").stat().st_size):
             self.node.stop()
             (self.data / "last-write").write_bytes(content)
-            self.reboot()
+            self.node.reboot()
             self.node.start()
             self.assertEqual((self.buy(), self.count_losses()), (before, 0))
 
@@ -115,10 +112,18 @@ class OnPostgres(Region):
         def lose_directory():
             shutil.rmtree(self.node.extra["GS_DATA_DIR"])
 
+        def serve_another_database():
+            self.node.extra["DATABASE_URL"] = self.server.create("trial")
+            self.node.start()
+            self.buy()
+            self.node.stop()
+            self.node.extra["DATABASE_URL"] = self.url
+
         self.begin(self.url)
         origin = self.buy()
-        for steps in ([self.replace_machine], [restart], [restart, self.reboot], [self.reboot], [move],
-                      [move, self.reboot], [restart, lose_directory], [self.replace_machine]):
+        for steps in ([self.replace_machine], [restart], [restart, self.node.reboot], [self.node.reboot], [move],
+                      [move, self.node.reboot], [restart, lose_directory], [serve_another_database], [restart],
+                      [self.replace_machine]):
             self.node.kill()
             for step in steps:
                 step()
