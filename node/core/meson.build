@@ -33,6 +33,7 @@ core_lib = static_library(
     'closing/closing_proof.c',
     'closing/confirm.c',
     'closing/dismissal.c',
+    'closing/earlier_votes.c',
     'closing/failover.c',
     'closing/failure.c',
     'closing/lease.c',

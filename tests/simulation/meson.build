@@ -150,6 +150,14 @@ test('simulation-planned-closings', executable(
 cheap_signatures = declare_dependency(sources: files('cheap_signatures.c'),
   link_args: ['-Wl,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached'])
 
+test('simulation-replacements', executable(
+  'test_replacements',
+  files('test_replacements.c'),
+  link_with: simulation,
+  dependencies: [cheap_signatures, core, script, test_batches],
+  include_directories: root_include,
+), args: ['--first', '1', '--seeds', '40'], suite: 'simulation', timeout: 600)
+
 test_return_law = executable(
   'test_return_law',
   files('return_history.c', 'return_outcome.c', 'rollbacks.c', 'sessions.c', 'test_return_law.c'),

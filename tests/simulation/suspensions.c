@@ -99,11 +99,12 @@ static void note(struct sim_world *world, uint32_t node, const char *what) {
     sim_tell(world, node, "OPERATOR: %s", what);
 }
 
-int sim_suspensions_order(struct sim_world *world, uint32_t node, uint32_t target) {
+static int order_suspension(struct sim_world *world, uint32_t node, uint32_t target, bool is_forced) {
     struct gs_command *command = gs_command_new(GS_COMMAND_SUSPEND);
     char region[SIM_PLAY_ID_SIZE];
     (void)snprintf(region, sizeof region, "region-%u", target);
     command->request.suspend.region = sim_copy_text(&command->arena, region);
+    command->request.suspend.is_forced = is_forced;
     command->owner = (void *)&world->asked;
     sim_node_step(world, &world->nodes[node], &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = command});
     const int error = command->error;
@@ -112,6 +113,14 @@ int sim_suspensions_order(struct sim_world *world, uint32_t node, uint32_t targe
     }
     gs_command_free(command);
     return error;
+}
+
+int sim_suspensions_order(struct sim_world *world, uint32_t node, uint32_t target) {
+    return order_suspension(world, node, target, false);
+}
+
+int sim_suspensions_force(struct sim_world *world, uint32_t node, uint32_t target) {
+    return order_suspension(world, node, target, true);
 }
 
 /* Any region may receive the request, including one that has failed itself. */
@@ -584,6 +593,82 @@ void sim_suspensions_run(struct sim_world *world) {
     if (!world->failed) {
         sim_suspensions_finish(world);
     }
+}
+
+/* The victim fails before the other region loses its disk, at about the time of its start, or well after that. Returns
+ * true in the last case, in which all members have had the time to acknowledge the new incarnation. */
+static bool replace_and_fail(struct sim_world *world, uint32_t replaced, uint32_t victim) {
+    const uint64_t order = below(world, 4);
+    const enum sim_failure failure = draw_failure(world, SIM_MUTE);
+    if (order == 0) {
+        sim_suspensions_fail(world, victim, failure);
+        pause_briefly(world);
+    }
+    sim_suspensions_fail(world, replaced, SIM_KILLED);
+    sim_suspensions_pass(world, below(world, RUSH_MS));
+    sim_suspensions_recover(world, replaced, (enum sim_return)(1 + below(world, 2)));
+    if (order > 0) {
+        sim_suspensions_pass(world, order == 1 ? below(world, 20 * world->plan.delay_ms_max) : FAILOVER_MS);
+        sim_suspensions_fail(world, victim, failure);
+    }
+    return order > 1;
+}
+
+/* The operator does what the health of the replaced region advises. */
+static bool await_closings(struct sim_world *world, uint32_t replaced, uint32_t victim, const gs_origin *origin) {
+    const uint64_t end_ms = world->now_ms + SETTLE_MS;
+    bool has_forced = false;
+    for (bool is_done = false; !is_done && !world->failed;) {
+        enum sim_stage stage;
+        sim_suspensions_pass(world, PERIOD_MS);
+        const struct gs_core *core = world->nodes[replaced].core;
+        if (core != NULL && gs_suspension_needs_force(core, &world->nodes[victim].keys.public_key)) {
+            note(world, replaced, "is told to vote");
+            has_forced = true;
+            (void)sim_suspensions_force(world, replaced, victim);
+        } else if (core != NULL && world->plan.suspend_after_ms[victim] == 0) {
+            (void)sim_suspensions_order(world, replaced, victim);
+        }
+        (void)find_leader(world, victim, &stage);
+        is_done = stage == SIM_CLOSED && core != NULL && gs_closing_find(core, origin) != NULL;
+        if (world->now_ms > end_ms) {
+            sim_fail(world, "failover: the suspension of node %u and the closing of node %u wait", victim, replaced);
+        }
+    }
+    return has_forced;
+}
+
+bool sim_suspensions_run_replacement(struct sim_world *world) {
+    struct probe probes[2][PROBES];
+    sim_suspensions_begin(world);
+    const uint32_t victim = (uint32_t)below(world, world->plan.nodes);
+    const uint32_t replaced = pick_other(world, victim);
+    if (world->failed) {
+        return false;
+    }
+    const gs_origin origin = gs_core_origin(world->nodes[replaced].core);
+    world->healed = false;
+    world->suspensions->is_random = true;
+    sim_disk_copy(&world->nodes[replaced].backup, &world->nodes[replaced].disk);
+    (void)prepare_probes(world, victim, probes[0]);
+    (void)prepare_probes(world, replaced, probes[1]);
+    rush(world);
+    sim_suspensions_pass(world, below(world, RUSH_MS));
+    const bool is_acknowledged = replace_and_fail(world, replaced, victim);
+    const bool has_forced = await_closings(world, replaced, victim, &origin);
+    if (has_forced && is_acknowledged && !world->plan.mixed) {
+        sim_fail(world, "failover: node %u needs an operator, although all members have seen its incarnation",
+                 replaced);
+    }
+    for (uint32_t i = 0; i < 2 * world->plan.nodes; i++) {
+        if (i / 2 != victim) {
+            check_probes(world, i / 2, probes[i % 2], world->now_ms + FAILOVER_MS);
+        }
+    }
+    if (!world->failed) {
+        sim_suspensions_finish(world);
+    }
+    return has_forced;
 }
 
 void sim_suspensions_print(const struct sim_world *world) {

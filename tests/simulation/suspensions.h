@@ -19,6 +19,9 @@ enum sim_stage { SIM_UNSUSPECTED, SIM_PROPOSED, SIM_HELD, SIM_CLOSING, SIM_CLOSE
 void sim_suspensions_plan(struct sim_plan *plan);
 /* Performs the episodes of the seed in a world that has just been opened, and all checks that are specific to them. */
 void sim_suspensions_run(struct sim_world *world);
+/* Instead of those episodes, one region loses its disk, and another one fails before the closing. The check "failover"
+ * then covers the homes and rights of both. Returns true if that has needed an operator's `force`. */
+bool sim_suspensions_run_replacement(struct sim_world *world);
 /* Prints what has happened, if the world has suspensions. */
 void sim_suspensions_print(const struct sim_world *world);
 /* Call it after the cores are freed. */
@@ -32,6 +35,8 @@ void sim_suspensions_recover(struct sim_world *world, uint32_t node, enum sim_re
 void sim_suspensions_pass(struct sim_world *world, uint64_t ms);
 /* Sends an operator's request to suspend `target`, and returns its error or 0. */
 int sim_suspensions_order(struct sim_world *world, uint32_t node, uint32_t target);
+/* The same with `force`. */
+int sim_suspensions_force(struct sim_world *world, uint32_t node, uint32_t target);
 /* Lets time pass until the node's suspension has reached the stage. Returns false if that takes too long. */
 bool sim_suspensions_await(struct sim_world *world, uint32_t node, enum sim_stage stage);
 /* Ends all failures, and performs the check "returned" and the final safety checks. */

@@ -2,10 +2,12 @@
 #include "node/core/closing/closing.h"
 #include "node/core/closing/lease.h"
 #include "node/core/closing/suspension.h"
+#include "node/core/forks/fork_import.h"
 #include "node/core/forks/private.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/state/idempotency.h"
+#include "node/core/write/writers.h"
 #include "node/script/script.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
@@ -23,8 +25,9 @@
 enum { HEIR, VOTER, VICTIM, NODES };
 enum { PERIOD_MS = 5000, SILENT_MS = 3000, SPREAD_MS = 300, PATIENCE_MS = 20000 };
 
-static struct sim_world *open_world(uint32_t period_ms, uint64_t retention_ms) {
+static struct sim_world *open_world(uint32_t period_ms, uint64_t retention_ms, bool is_slow) {
     const struct sim_plan plan = {.seed = 1,
+                                  .has_default_delays = is_slow,
                                   .nodes = NODES,
                                   .delay_ms_max = 5,
                                   .disk_ms_max = 2,
@@ -49,17 +52,23 @@ static struct sim_world *open_world(uint32_t period_ms, uint64_t retention_ms) {
 }
 
 static int open_with_leases(void **state) {
-    *state = open_world(PERIOD_MS, 0);
+    *state = open_world(PERIOD_MS, 0, false);
+    return 0;
+}
+
+/* A closing waits for 30 s, and so for longer than a suspension. */
+static int open_with_slow_closings(void **state) {
+    *state = open_world(PERIOD_MS, 0, true);
     return 0;
 }
 
 static int open_without_leases(void **state) {
-    *state = open_world(0, 0);
+    *state = open_world(0, 0, false);
     return 0;
 }
 
 static int open_with_retention(void **state) {
-    struct sim_world *world = *state = open_world(0, 100);
+    struct sim_world *world = *state = open_world(0, 100, false);
     sim_suspensions_pass(world, PATIENCE_MS / 2);
     return world->nodes[VICTIM].disk.base.position > 0 ? 0 : 1;
 }
@@ -547,10 +556,126 @@ static void test_the_proposer_or_the_voter_is_retired_at_each_stage(void **state
     }
 }
 
+static void replace_disk(struct sim_world *world, uint32_t node) {
+    sim_suspensions_fail(world, node, SIM_KILLED);
+    sim_suspensions_recover(world, node, SIM_EMPTY_DISK);
+    sim_suspensions_pass(world, SILENT_MS);
+}
+
+static void await_closing(struct sim_world *world, const gs_origin *origin) {
+    sim_suspensions_pass(world, PATIENCE_MS);
+    AWAIT(world, gs_closing_find(core_of(world, HEIR), origin) != NULL)
+    sim_suspensions_pass(world, SILENT_MS);
+}
+
+static bool needs_force(const struct sim_world *world, uint32_t node) {
+    return gs_suspension_needs_force(core_of(world, node), &world->nodes[VICTIM].keys.public_key);
+}
+
+static void test_a_new_incarnation_votes_before_its_closing(void **state) {
+    struct sim_world *world = *state;
+    const gs_origin life = gs_core_origin(core_of(world, VOTER));
+    (void)write_at(world, VOTER, SIM_PLAY_DEPOSIT);
+    (void)write_at(world, VICTIM, SIM_PLAY_LEVEL_UP);
+    sim_suspensions_pass(world, SPREAD_MS);
+    replace_disk(world, VOTER);
+    sim_suspensions_fail(world, VICTIM, SIM_KILLED);
+    for (int ms = 0; !gs_suspension_holds(core_of(world, HEIR), &world->nodes[VICTIM].keys.public_key); ms++) {
+        assert_true(ms < PATIENCE_MS);
+        assert_false(gs_peer_lease_is_fenced(core_of(world, HEIR)));
+        sim_suspensions_pass(world, 1);
+    }
+    assert_false(gs_closing_begun(core_of(world, HEIR), &life));
+    await_closing(world, &life);
+    (void)write_at(world, HEIR, SIM_PLAY_LEVEL_UP);
+    (void)write_at(world, VOTER, SIM_PLAY_SPEND);
+    finish(world);
+}
+
+/* The heir is cut off for less than the period, while the voter writes and loses its disk. */
+static void test_an_operator_lets_a_new_incarnation_vote(void **state) {
+    struct sim_world *world = *state;
+    const gs_origin life = gs_core_origin(core_of(world, VOTER));
+    (void)write_at(world, VOTER, SIM_PLAY_DEPOSIT);
+    sim_suspensions_pass(world, SPREAD_MS);
+    sim_suspensions_fail(world, HEIR, SIM_ISOLATED);
+    const struct gs_head last = write_at(world, VOTER, SIM_PLAY_SPEND);
+    AWAIT(world, stores(world, VICTIM, &last))
+    sim_suspensions_fail(world, VICTIM, SIM_KILLED);
+    sim_suspensions_recover(world, HEIR, SIM_SAME_DISK);
+    replace_disk(world, VOTER);
+    assert_false(sim_suspensions_await(world, VICTIM, SIM_HELD));
+    assert_true(needs_force(world, VOTER) && !needs_force(world, HEIR));
+    assert_int_equal(sim_suspensions_order(world, VOTER, VICTIM), GS_ESUSPEND);
+    assert_int_equal(sim_suspensions_force(world, VOTER, VICTIM), 0);
+    assert_true(sim_suspensions_await(world, VICTIM, SIM_CLOSED));
+    await_closing(world, &life);
+    assert_true(gs_closing_find(core_of(world, HEIR), &life)->final < last.seq);
+    (void)write_at(world, HEIR, SIM_PLAY_SPEND);
+    finish(world);
+    assert_false(stores(world, VICTIM, &last));
+    assert_true(gs_import_listed_count(core_of(world, VICTIM)) > 0);
+}
+
+/* The two running regions have the same logs as in the previous scenario. */
+static void test_a_lost_vote_is_not_cast_again(void **state) {
+    struct sim_world *world = *state;
+    sim_suspensions_fail(world, HEIR, SIM_ISOLATED);
+    assert_true(sim_suspensions_await(world, HEIR, SIM_CLOSED));
+    sim_suspensions_pass(world, SPREAD_MS);
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    sim_suspensions_fail(world, VOTER, SIM_KILLED);
+    sim_suspensions_recover(world, HEIR, SIM_SAME_DISK);
+    replace_disk(world, VOTER);
+    (void)sim_suspensions_order(world, HEIR, VICTIM);
+    sim_suspensions_pass(world, 2 * (uint64_t)PATIENCE_MS);
+    assert_false(sim_suspensions_await(world, VICTIM, SIM_HELD));
+    assert_true(gs_peer_lease_is_fenced(core_of(world, HEIR)));
+    assert_true(needs_force(world, VOTER));
+}
+
+/* The hold waits for the victim's last lease, which the heir has granted later than the voter. */
+static void test_the_vote_of_a_replaced_incarnation_does_not_count(void **state) {
+    struct sim_world *world = *state;
+    const gs_public_key *victim = &world->nodes[VICTIM].keys.public_key;
+    sim_suspensions_fail(world, VICTIM, SIM_KILLED);
+    sim_suspensions_pass(world, SILENT_MS);
+    sim_suspensions_fail(world, HEIR, SIM_KILLED);
+    sim_suspensions_recover(world, HEIR, SIM_SAME_DISK);
+    order(world);
+    AWAIT(world, gs_suspension_excludes(core_of(world, VOTER), victim))
+    sim_suspensions_pass(world, 20);
+    sim_suspensions_fail(world, VOTER, SIM_KILLED);
+    sim_suspensions_recover(world, VOTER, SIM_EMPTY_DISK);
+    AWAIT(world, core_of(world, VOTER) != NULL && gs_writer_may(core_of(world, VOTER), GS_WRITER_SUSPENSIONS))
+    (void)write_at(world, VOTER, SIM_PLAY_DEPOSIT);
+    assert_false(gs_suspension_holds(core_of(world, HEIR), victim));
+    assert_false(sim_suspensions_await(world, VICTIM, SIM_HELD));
+    finish(world);
+}
+
+/* The first suspension can neither hold nor end before the closing of its driver. */
+static void test_a_proposer_is_replaced_before_the_hold(void **state) {
+    struct sim_world *world = *state;
+    const gs_origin life = gs_core_origin(core_of(world, HEIR));
+    endow(world);
+    sim_suspensions_fail(world, VICTIM, SIM_KILLED);
+    order(world);
+    AWAIT(world, gs_suspensions_open_count(core_of(world, VOTER)) > 0)
+    replace_disk(world, HEIR);
+    assert_false(sim_suspensions_await(world, VICTIM, SIM_HELD));
+    assert_int_equal(sim_suspensions_force(world, HEIR, VICTIM), 0);
+    assert_true(sim_suspensions_await(world, VICTIM, SIM_CLOSED));
+    await_closing(world, &life);
+    (void)write_at(world, VOTER, SIM_PLAY_LEVEL_UP);
+    finish(world);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
 #define WITH_LEASES(test) cmocka_unit_test_setup_teardown(test, open_with_leases, close_world)
 #define WITH_RETENTION(test) cmocka_unit_test_setup_teardown(test, open_with_retention, close_world)
+#define WITH_SLOW_CLOSINGS(test) cmocka_unit_test_setup_teardown(test, open_with_slow_closings, close_world)
 #define BY_HAND(test) cmocka_unit_test_setup_teardown(test, open_without_leases, close_world)
         WITH_LEASES(test_an_isolated_region_is_fenced_and_lists_its_last_writes),
         WITH_LEASES(test_a_commit_that_outlasts_the_lease_is_not_acknowledged),
@@ -573,6 +698,11 @@ int main(void) {
         WITH_RETENTION(test_a_snapshot_is_requested_again_after_its_sender_fails),
         WITH_LEASES(test_a_suspended_region_is_retired),
         WITH_LEASES(test_the_proposer_or_the_voter_is_retired_at_each_stage),
+        WITH_SLOW_CLOSINGS(test_a_new_incarnation_votes_before_its_closing),
+        WITH_SLOW_CLOSINGS(test_an_operator_lets_a_new_incarnation_vote),
+        WITH_SLOW_CLOSINGS(test_a_lost_vote_is_not_cast_again),
+        WITH_SLOW_CLOSINGS(test_the_vote_of_a_replaced_incarnation_does_not_count),
+        WITH_SLOW_CLOSINGS(test_a_proposer_is_replaced_before_the_hold),
         BY_HAND(test_a_closing_discards_a_batch_from_the_future),
         BY_HAND(test_a_region_is_ready_only_after_it_has_caught_up),
     };

@@ -7,7 +7,7 @@
 /* -DWITHOUT=GUARD removes one guard. */
 #define ALL_VOTES 1       /* A hold needs the votes of all other members. */
 #define ONE_VOTE 2        /* A member with an open vote does not vote against another key. */
-#define EARLIER_ORIGIN 3  /* Neither does a member whose earlier origin is not closed. */
+#define EARLIER_ORIGIN 3  /* Neither does an unacknowledged incarnation whose earlier origin is not closed. */
 #define END_WITNESSED 4   /* After a hold, the end takes effect when a third member has it. */
 #define CLOSING_VOTES 5   /* A closing needs the votes of all members that are not suspended. */
 #define EXEMPTION_ENDS 6  /* After the end, it needs the readmitted region's vote again. */
@@ -21,12 +21,15 @@
 #define VOTE_WAITS 14     /* A vote waits until the voter's last grant has expired. */
 #define HOLD_WAITS 15     /* A hold waits until the driver's last grant has expired. */
 #define NO_GRANT 16       /* An excluded region gets no lease. */
-#define EARLIER_GRANT 17  /* A member whose earlier origin is not closed grants none. */
+#define EARLIER_GRANT 17  /* An unacknowledged incarnation whose earlier origin is not closed grants none. */
 #define FROM_REQUEST 18   /* A lease counts from the request, and not from the arrival of the grant. */
 #define RESTART_WAITS 19  /* A process that starts assumes that it has just granted a lease. */
 #define CORRECT_CLOCKS 20 /* An assumption: the region's clock is not slower than its peers' clocks. */
 #define KEPT_VOTE 21      /* An assumption: a member that lost its disk still honors its votes on closings. */
 #define SECOND_COPY 22    /* An exception: a voter loses the only other copy of a write that followed its vote. */
+#define ALL_ACKS 23       /* The acknowledgment of the region to suspend is needed too. */
+#define SUPERSEDED 24     /* A driver does not hold with the vote of an origin whose successor has an event. */
+#define EARLY_VOTE 25     /* An acknowledged incarnation votes before its earlier origin is closed. */
 #ifndef WITHOUT
 #define WITHOUT 0
 #endif
@@ -37,6 +40,7 @@
 #define NO_LOSS 2
 #define NOT_MUTUAL 3
 #define FENCED 4
+#define PROGRESS 5
 #ifndef PROPERTY
 #define PROPERTY 0
 #endif
@@ -52,6 +56,8 @@
 #define THIRD_ORIGIN 6
 #define LOST_DRIVER 7
 #define LEASE 8
+#define REPLACED 9
+#define TWO_CLOSINGS 10
 #ifndef SCENARIO
 #define SCENARIO 0
 #endif
@@ -66,11 +72,12 @@
 #define NEXT(origin) (origin + 3)
 #define REGION(origin) ((origin) % 3)
 
-/* The events of suspension s, of closing c, the writes, and the acknowledgments of region r. */
+/* The events of suspension s, of closing c, the writes, the acknowledgments of region r, and the first event after a
+ * lost disk. */
 #define SUSPENSIONS 2
 #define CLOSINGS 2
 #define WRITES 2
-#define EVENTS 26
+#define EVENTS 27
 #define BIT(event) (1 << (event))
 #define SUSPEND(s) (4 * (s))
 #define VOTE(s) (4 * (s) + 1)
@@ -80,11 +87,12 @@
 #define CLOSED(c) (9 + 2 * (c))
 #define WRITE(w) (12 + (w))
 #define ACKS(r) (15 << (14 + 4 * (r)))
+#define FIRST 26
 #define ORDERED (BIT(HOLD(0)) | BIT(HOLD(1)) | (63 << 8)) /* the events whose own past is looked up */
-#define OBSERVED (ORDERED | BIT(END(0)) | BIT(END(1)))     /* the events that are looked up in a past */
+#define OBSERVED (ORDERED | BIT(END(0)) | BIT(END(1)) | BIT(FIRST)) /* the events that are looked up in a past */
 #define IN(set, event) (((set) & BIT(event)) != 0)
 #define LOGGED(event) IN(disk[r], event)
-#define EXISTING (disk[A] | disk[B] | disk[K])
+#define EXISTING (disk[A] | disk[B] | disk[K] | in_transit)
 #define FOR(i, count) for (i : 0 .. count - 1)
 #define PERIOD 2 /* GS_SUSPEND_AFTER, in ticks */
 
@@ -99,6 +107,9 @@ byte earlier_clock;                                            /* the closing wi
 bool has_clocks;                                               /* without clocks, a lease restricts nothing */
 bool is_cut_off;                                               /* K takes no step */
 bool has_fourth;                                               /* a fourth member has every end at once */
+bool has_first;                                                /* the incarnation after a lost disk writes FIRST */
+bool has_transit;                                              /* the events of the lost disk can still arrive */
+bool must_progress;                                            /* PROGRESS applies; K fails after it has acknowledged FIRST */
 #define VOTER(s) (3 - proposer[s] - target[s])
 
 int disk[3];
@@ -106,6 +117,7 @@ byte self[3];        /* each region's current origin */
 int past[EVENTS];    /* includes the event itself */
 byte author[EVENTS];
 int by[ORIGINS];     /* the events of each origin */
+int in_transit;      /* the events of the lost origin, with has_transit */
 int stored_twice;    /* the writes that must survive */
 int excepted;        /* the writes that need not (SECOND_COPY) */
 int forgotten;       /* the proposals on which the lost disk had voted */
@@ -118,7 +130,7 @@ hidden int beyond, begun, queued, wanted, needed, set;
 hidden byte excluded, held, exempt;     /* sets of regions */
 hidden byte heir[ORIGINS], driver[SUSPENSIONS];
 hidden byte r, s, c, e, o, w, i, ok;
-hidden byte one_writer, no_loss, not_mutual, fenced;
+hidden byte one_writer, no_loss, not_mutual, fenced, progress;
 
 /* test_model.py requires that the search reaches every state that is marked with this. */
 #define REACHED(state) printf("reached: "); printf(state); printf("\n")
@@ -165,8 +177,15 @@ inline read_log() {
 #define IS_OPEN(origin) (origin < self[r] && (origin < 3 || (by[origin] & disk[r]) != 0) && !IS_CLOSED(origin))
 #define OFFER_IF(condition, event) options[r] = options[r] | ((condition) -> BIT(event) & ~EXISTING & ~omitted : 0)
 
-/* `check` in suspension_drive.c, without the conditions on links. */
-#define MAY_HAVE_VOTED (IS_OPEN(r) || IS_OPEN(NEXT(r)))
+/* earlier_votes.c */
+#define HAS_ACKNOWLEDGED(member) (IN(saw_region[member], FIRST) || (member == K && !HAS(ALL_ACKS)))
+#define IS_ACKNOWLEDGED \
+    (author[FIRST] == self[r] && HAS_ACKNOWLEDGED(A) && HAS_ACKNOWLEDGED(B) && HAS_ACKNOWLEDGED(K) && HAS(EARLY_VOTE))
+#define MAY_HAVE_VOTED ((IS_OPEN(r) || IS_OPEN(NEXT(r))) && !IS_ACKNOWLEDGED)
+#define IS_SUPERSEDED(origin) (origin == loses_disk && LOGGED(FIRST) && !IS_CLOSED(origin))
+
+/* is_stalled and `check` in suspension_drive.c, without the conditions on links. */
+#define IS_STALLED (LOGGED(SUSPEND(0)) && !LOGGED(HOLD(0)) && IS_SUPERSEDED(driver[0]))
 #define MAY_VOTE(s) \
     (((excluded & ~BIT(target[s])) == 0 || !HAS(ONE_VOTE)) && (!MAY_HAVE_VOTED || !HAS(EARLIER_ORIGIN)))
 #define HAS_EXPIRED(guard) (r == K || promise[r] == 0 || !HAS(guard))
@@ -191,11 +210,12 @@ inline find_last_step() {
 inline offer_suspension_steps() {
     if
     :: !LOGGED(SUSPEND(s)) ->
-        OFFER_IF(r == proposer[s] && !IN(excluded, target[s]) && MAY_VOTE(s), SUSPEND(s))
+        OFFER_IF(r == proposer[s] && (!IN(excluded, target[s]) || IS_STALLED) && MAY_VOTE(s), SUSPEND(s))
     :: LOGGED(SUSPEND(s)) && !LOGGED(HOLD(s)) && !LOGGED(END(s)) ->
         OFFER_IF(r == VOTER(s) && MAY_VOTE(s) && HAS_EXPIRED(VOTE_WAITS), VOTE(s));
         OFFER_IF(driver[s] == self[r] && MAY_VOTE(s) && HAS_EXPIRED(HOLD_WAITS) &&
-                 (LOGGED(VOTE(s)) || !HAS(ALL_VOTES)), HOLD(s));
+                 (LOGGED(VOTE(s)) || !HAS(ALL_VOTES)) &&
+                 (!IS_SUPERSEDED(author[VOTE(s)]) || !HAS(SUPERSEDED)), HOLD(s));
         OFFER_IF(driver[s] == self[r], END(s))
     :: LOGGED(HOLD(s)) && !LOGGED(END(s)) ->
         find_last_step();
@@ -268,7 +288,8 @@ inline offer_deliveries() {
 }
 
 inline find_options() {
-    wanted = false;
+    wanted = LOGGED(FIRST) && !IN(saw_region[r], FIRST);
+    OFFER_IF(has_first && r == loses_disk && self[r] != r, FIRST);
     FOR(s, SUSPENSIONS) { offer_suspension_steps() }
     FOR(c, CLOSINGS) { offer_closing_steps() }
     FOR(w, WRITES) { /* a suspended region is fenced */
@@ -320,6 +341,12 @@ inline check_properties() {
 
     /* The region has no lease from the hold to the end. */
     FOR(s, SUSPENSIONS) { CHECK(FENCED, fenced, lease == 0 || !IN(EXISTING, HOLD(s)) || IN(EXISTING, END(s))) }
+
+    /* Once K has acknowledged the new incarnation, A and B complete both closings without a further step of K. */
+    ok = false;
+    FOR(e, EVENTS) { ok = ok || (author[e] == K && IN(past[e], FIRST)) }
+    CHECK(PROGRESS, progress, !must_progress || !ok || (options[A] | options[B]) != 0 ||
+                              (IN(disk[A], CLOSED(0)) && IN(disk[A], CLOSED(1))))
 }
 
 /* An event that is on no disk can never arrive, so its number becomes free. */
@@ -343,6 +370,7 @@ inline write_event() {
     author[e] = self[r];
     by[self[r]] = by[self[r]] | BIT(e);
     FOR(w, WRITES) { writer[w] = (e == WRITE(w) -> NONE : writer[w]) }
+    is_cut_off = is_cut_off || (must_progress && r == K && LOGGED(FIRST));
     if
     :: e == END(0) && !LOGGED(HOLD(0)) -> REACHED("abort")
     :: e == END(0) && LOGGED(CLOSED(0)) && LOGGED(HOLD(0)) && self[K] != K -> REACHED("readmission")
@@ -351,6 +379,11 @@ inline write_event() {
     :: e == HOLD(1) && LOGGED(HOLD(0)) && has_clocks -> REACHED("second suspension with leases")
     :: e == CLOSED(1) && closes[1] == B && !IN(past[e], END(0)) && IN(EXISTING, END(0)) && !IN(disk[K], PROPOSAL(1)) ->
         REACHED("closing of a third origin during the readmission")
+    :: e == CLOSED(1) && author[VOTE(0)] == NEXT(B) && !IN(disk[K], PROPOSAL(1)) ->
+        REACHED("closing after the vote of a new incarnation")
+    :: e == HOLD(1) && r == A && target[1] == K && has_first && author[SUSPEND(0)] == A && LOGGED(SUSPEND(0)) &&
+       !LOGGED(HOLD(0)) && !LOGGED(CLOSED(1)) ->
+        REACHED("hold beside a stalled suspension")
     :: e == WRITE(1) && r == A && home[1] == K && IN(disk[K] & ~disk[r], WRITE(0)) -> REACHED("takeover")
     :: else
     fi
@@ -378,6 +411,7 @@ inline lose_disk() {
     excepted = (r == B && LOGGED(VOTE(0)) && HAS(SECOND_COPY) -> disk[B] & ~disk[A] & by[K] & ~past[VOTE(0)] : 0);
     stored_twice = stored_twice & ~excepted;
     excepted = excepted & (BIT(WRITE(0)) | BIT(WRITE(1)));
+    in_transit = (has_transit -> by[r] : 0);
     disk[r] = disk[(r + 1) % 3] & disk[(r + 2) % 3];
     drop_lost_events();
     FOR(e, EVENTS) { forgotten = forgotten | (author[e] == r && HAS(KEPT_VOTE) -> past[e] : 0) }
@@ -468,6 +502,18 @@ inline choose_scenario() {
         if
         :: loses_disk = B; fault_after = BIT(VOTE(0))
         :: MAY_SUSPEND(1, A, K)
+        fi
+    :: SEARCHES(TWO_CLOSINGS) ->
+        has_first = true; loses_disk = B; self[B] = NEXT(B); must_progress = true;
+        MAY_CLOSE(0, A, K); MAY_CLOSE(1, NEXT(B), B); omitted = BIT(END(0))
+    :: SEARCHES(REPLACED) ->
+        has_first = true; has_transit = true; loses_disk = B;
+        if
+        :: MAY_SUSPEND(1, K, A); fault_after = BIT(VOTE(1)); omitted = BIT(END(0)) | BIT(END(1))
+        :: MAY_SUSPEND(1, B, A); fault_after = BIT(SUSPEND(1)); omitted = BIT(END(0)) | BIT(END(1))
+        :: has_clocks = true; fault_after = BIT(VOTE(0)); omitted = BIT(END(0))
+        :: loses_disk = A; has_transit = false; MAY_SUSPEND(1, A, K); MAY_CLOSE(1, NEXT(A), A);
+           fault_after = BIT(SUSPEND(0)); omitted = BIT(END(0)) | BIT(END(1))
         fi
     fi
 }

@@ -1,6 +1,7 @@
 #include "node/core/closing/lease.h"
 
 #include "node/base/assertion.h"
+#include "node/core/closing/earlier_votes.h"
 #include "node/core/closing/private.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/origins/registry.h"
@@ -180,7 +181,7 @@ static int grant(struct gs_core *core, struct gs_peer_state *peer, struct gs_upd
     if (member == NULL || !word.asks || gs_vector_seq(&core->log.stored, &word.origin) < word.seq) {
         return 0;
     }
-    if (gs_suspension_has_unclosed_origin(core) && !gs_suspension_holds_other(core, &peer->key)) {
+    if (!gs_earlier_votes_are_known(core) && !gs_suspension_holds_other(core, &peer->key)) {
         return 0; /* the requester's log has just shown a restored node its earlier origins */
     }
     GS_ASSERT(!core->mode.retired && !gs_suspension_excludes(core, &peer->key));

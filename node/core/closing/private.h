@@ -60,6 +60,7 @@ struct gs_closings {
     uint32_t suspension_count, suspension_capacity, open_suspension_count, held_suspension_count;
     uint64_t suspension_mono_ms; /* when this node next checks whether a step of a suspension is due */
     uint64_t held_commit;        /* the open commit when this core last applied a hold against its own key */
+    gs_origin waived_by;         /* the incarnation that an operator has allowed to vote (earlier_votes.h), or zeros */
     struct gs_peer_lease lease;
     struct gs_failure failure;
     uint64_t notice_mono_ms; /* when this node repeats the notice of its failure, or 0 if it has none */

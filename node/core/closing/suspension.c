@@ -255,17 +255,6 @@ bool gs_suspension_mutes(const struct gs_core *core, const gs_public_key *key, c
     return gs_suspension_holds(core, key);
 }
 
-bool gs_suspension_has_unclosed_origin(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->origins.count; i++) {
-        const struct gs_origin_state *origin = core->origins.list[i];
-        if (same_key(&origin->key, &core->config.keys.public_key) && origin != core->origins.self &&
-            origin->closed == 0 && gs_vector_seq(&core->origins.applied, &origin->origin) > 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool gs_suspension_holds_other(const struct gs_core *core, const gs_public_key *key) {
     bool holds = false;
     for (uint32_t i = 0; !holds && i < core->config.trust->count; i++) {

@@ -65,8 +65,6 @@ bool gs_suspension_holds(const struct gs_core *core, const gs_public_key *key);
 /* True if this region's vote against the key is open, or its suspension holds. The key then gets no lease, and what it
  * stores does not count toward Stored-In. */
 bool gs_suspension_excludes(const struct gs_core *core, const gs_public_key *key);
-/* True if an earlier origin of this region is not closed. It may have had an open vote that this node lacks. */
-bool gs_suspension_has_unclosed_origin(const struct gs_core *core);
 /* True if a suspension of some other key than `key` holds, so that no vote against `key` is open. */
 bool gs_suspension_holds_other(const struct gs_core *core, const gs_public_key *key);
 /* True if batches of the key must not make this node accept further events of `of`, whose closing has been proposed.
@@ -92,6 +90,8 @@ uint64_t gs_suspensions_deadline(const struct gs_core *core);
 int gs_suspend_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* True if an operator's request to suspend the key would start a suspension now. */
 bool gs_suspension_is_possible(const struct gs_core *core, const gs_public_key *key);
+/* True if only a request with `force` would let this node propose or vote to suspend the key (earlier_votes.h). */
+bool gs_suspension_needs_force(const struct gs_core *core, const gs_public_key *key);
 /* These describe the open suspension of the key, or of any key for NULL. One that holds has precedence. The texts are
  * borrowed until the next step of the core, or are copied into the report's arena. */
 struct gs_suspension_report gs_suspension_describe(const struct gs_core *core, const gs_public_key *key);

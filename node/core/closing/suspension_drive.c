@@ -1,5 +1,6 @@
 /* Writes this node's steps of suspensions and its lease period, and carries out an operator's requests. */
 #include "node/base/assertion.h"
+#include "node/core/closing/earlier_votes.h"
 #include "node/core/closing/failure.h"
 #include "node/core/closing/lease.h"
 #include "node/core/closing/private.h"
@@ -72,8 +73,7 @@ static const struct gs_trust_entry *find_failed(const struct gs_core *core, cons
     return NULL;
 }
 
-/* Checks the conditions under which this node proposes, votes for and upholds a suspension, apart from the lease. */
-static int check(const struct gs_core *core, const gs_public_key *key, struct gs_problem *problem) {
+static int check_members(const struct gs_core *core, const gs_public_key *key, struct gs_problem *problem) {
     const struct gs_trust_entry *target = gs_trust_find_key(core->config.trust, key);
     uint32_t others = 0;
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
@@ -98,15 +98,56 @@ static int check(const struct gs_core *core, const gs_public_key *key, struct gs
                               "%s %s, and a suspension needs the votes of all other members", second->region,
                               gs_failure_reason(core, &second->key) != NULL ? "cannot write" : "is unreachable too");
     }
-    if (gs_suspension_has_unclosed_origin(core)) {
-        return gs_problem_set(problem, GS_ESUSPEND, NULL,
-                              "%s cannot vote until its earlier incarnation is closed; see `confirm-disk`",
-                              core->origins.self->region);
-    }
     /* The members have not agreed to go on without that region, and one of release 0.7 would not vote. */
     const char *awaited = gs_joining_find_awaited(core);
     return awaited == NULL ? 0
                            : gs_problem_set(problem, GS_ESUSPEND, NULL, "%s has not joined the cluster yet", awaited);
+}
+
+/* Checks the conditions under which this node proposes, votes for and upholds a suspension, apart from the lease. */
+static int check(const struct gs_core *core, const gs_public_key *key, struct gs_problem *problem) {
+    const int error = check_members(core, key, problem);
+    if (error != 0 || gs_earlier_votes_are_known(core)) {
+        return error;
+    }
+    return gs_problem_set(problem, GS_ESUSPEND, NULL,
+                          "%s cannot vote, because its earlier incarnation may have voted to suspend another region; "
+                          "if no other region can have been suspended, repeat the request with --force",
+                          core->origins.self->region);
+}
+
+/* The incarnation that has replaced such a voter may lack the vote, and may have voted against another key. */
+static bool has_superseded_vote(const struct gs_core *core, const struct gs_suspension *suspension) {
+    for (uint32_t i = 0; i < suspension->vote_count; i++) {
+        if (gs_origin_is_superseded(core, &suspension->votes[i].by)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if the key has open suspensions, but none of them can hold or end before its driver is closed. That closing
+ * needs the key's vote, or another suspension. */
+static bool is_stalled(const struct gs_core *core, const gs_public_key *key) {
+    bool any = false;
+    for (uint32_t i = 0; core->closings->open_suspension_count > 0 && i < core->closings->suspension_count; i++) {
+        const struct gs_suspension *suspension = &core->closings->suspensions[i];
+        if (suspension->is_over || !same_key(&suspension->key, key)) {
+            continue;
+        }
+        const gs_origin *driver = gs_suspension_driver(core, &here, suspension);
+        const struct gs_origin_state *state = gs_registry_find(core, driver);
+        if (suspension->held.seq > 0 || state == NULL || state == core->origins.self ||
+            !(is_own(core, &state->key) || gs_origin_is_superseded(core, driver))) {
+            return false;
+        }
+        any = true;
+    }
+    return any;
+}
+
+static bool may_propose(const struct gs_core *core, const gs_public_key *key) {
+    return !gs_suspension_excludes(core, key) || is_stalled(core, key);
 }
 
 /* Returns the last step of `driver` that the suspended region must have applied: the hold, or a closing, such as the
@@ -159,9 +200,9 @@ static void assert_step(const struct gs_core *core, const struct gs_suspension *
         return;
     }
     GS_ASSERT(suspension->held.seq == 0 && !is_own(core, key) && check(core, key, &problem) == 0);
-    GS_ASSERT(step == GS_SUSPENSION_PROPOSES ? !gs_suspension_excludes(core, key)
-                                             : gs_peer_lease_granted_ms(core, key) == 0);
-    GS_ASSERT(step != GS_SUSPENSION_HOLDS || (drives && gs_suspension_find_nonvoter(core, &here, suspension) == NULL));
+    GS_ASSERT(step == GS_SUSPENSION_PROPOSES ? may_propose(core, key) : gs_peer_lease_granted_ms(core, key) == 0);
+    GS_ASSERT(step != GS_SUSPENSION_HOLDS || (drives && gs_suspension_find_nonvoter(core, &here, suspension) == NULL &&
+                                              !has_superseded_vote(core, suspension)));
 }
 
 static int write_step(struct gs_core *core, const struct gs_suspension *suspension, enum gs_suspension_step step,
@@ -193,7 +234,8 @@ static int advance(struct gs_core *core, const struct gs_suspension *suspension)
     const bool drives = gs_origin_equal(driver, &self->origin);
     const bool holds = suspension->held.seq > 0;
     struct gs_problem problem;
-    if (drives && (holds ? has_returned(core, suspension) : check(core, &suspension->key, &problem) != 0)) {
+    if (drives && (holds ? has_returned(core, suspension)
+                         : check(core, &suspension->key, &problem) != 0 || has_superseded_vote(core, suspension))) {
         return write_step(core, suspension, GS_SUSPENSION_ENDS, (struct gs_slice){0});
     }
     if (is_own(core, &suspension->key)) {
@@ -236,7 +278,7 @@ static int propose_if_due(struct gs_core *core, const struct gs_trust_entry *tru
     struct gs_problem problem;
     const gs_public_key *key = &trusted->key;
     const bool is_due = gs_stable_counts(core, trusted) && gs_failure_peer_is_down(core, key) &&
-                        !gs_suspension_excludes(core, key) && gs_peer_lease_declared_ms(core, key) > 0 &&
+                        may_propose(core, key) && gs_peer_lease_declared_ms(core, key) > 0 &&
                         gs_peer_lease_granted_ms(core, key) == 0 && gs_drain_of_region(core, trusted->region) == NULL;
     return is_due && is_first(core, key) && check(core, key, &problem) == 0 ? propose(core, key, (struct gs_slice){0})
                                                                             : 0;
@@ -320,6 +362,12 @@ bool gs_suspension_is_possible(const struct gs_core *core, const gs_public_key *
     return core->closings->open_suspension_count == 0 && check(core, key, &problem) == 0;
 }
 
+bool gs_suspension_needs_force(const struct gs_core *core, const gs_public_key *key) {
+    struct gs_problem problem;
+    return !gs_earlier_votes_are_known(core) && !gs_suspension_holds(core, key) &&
+           check_members(core, key, &problem) == 0;
+}
+
 /* Two operators can start two suspensions of one region. Only one of the drivers then becomes the heir. */
 static bool has_closed(const struct gs_core *core, const struct gs_suspension *suspension) {
     bool any = false;
@@ -384,8 +432,11 @@ static int suspend(struct gs_core *core, struct gs_command *command, struct gs_r
         return 0;
     }
     int error = 0;
-    if (!gs_suspension_excludes(core, &target->key) && check(core, &target->key, &command->problem) == 0 &&
-        gs_suspension_describe(core, &target->key).stage == GS_SUSPENSION_NONE) {
+    if (request->is_forced && gs_suspension_needs_force(core, &target->key)) {
+        gs_earlier_votes_waive(core);
+    }
+    if (may_propose(core, &target->key) && check(core, &target->key, &command->problem) == 0 &&
+        (gs_suspension_describe(core, &target->key).stage == GS_SUSPENSION_NONE || is_stalled(core, &target->key))) {
         if (request->has_begun) {
             gs_problem_set(&command->problem, GS_ESUSPEND, NULL,
                            "the suspension of %s was aborted, because the links between the regions have changed",

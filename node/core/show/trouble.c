@@ -104,6 +104,19 @@ static bool is_suspension_of(const struct list *list, const char *region) {
     return list->suspension.stage != GS_SUSPENSION_NONE && strcmp(list->suspension.region, region) == 0;
 }
 
+/* Replaces the remedy if the suspension of a failed member waits for this region's operator. */
+static void advise_force(const struct gs_core *core, struct gs_trouble *trouble) {
+    for (uint32_t i = 0; trouble != NULL && i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *peer = &core->config.trust->entries[i];
+        if (gs_suspension_needs_force(core, &peer->key)) {
+            REMEDY(trouble,
+                   "start %s, or see docs/runbook.md, \"A new incarnation cannot vote\": this region grants no lease "
+                   "and does not vote until globalstate suspend %s --force",
+                   peer->region, peer->region);
+        }
+    }
+}
+
 static void add_suspending(struct list *list, const char *region) {
     const struct gs_suspension_report *suspension = &list->suspension;
     struct gs_trouble *trouble = add(list, "suspending", region);
@@ -120,6 +133,7 @@ static void add_suspending(struct list *list, const char *region) {
         REMEDY(trouble, "wait for the vote of %s; if the condition lasts, check that region's health and links",
                suspension->awaited != NULL ? suspension->awaited : "the other regions");
     }
+    advise_force(list->core, trouble);
 }
 
 static void add_wait(struct list *list) {
@@ -550,6 +564,7 @@ static bool add_holder(struct list *list, const struct gs_origin_state *origin) 
                "lack of a home\"",
                holder->region, holder->region);
     }
+    advise_force(core, trouble);
     return true;
 }
 
@@ -647,6 +662,7 @@ static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
             REMEDY(trouble,
                    "start the region, or check the network%s; if it is permanently lost, run globalstate retire %s",
                    may_suspend ? "; globalstate suspend frees its homes and rights meanwhile" : "", peer->region);
+            advise_force(list->core, trouble);
         }
         return;
     }

@@ -13,6 +13,7 @@ struct gs_suspend_request {
     struct gs_slice region;
     struct gs_slice actor; /* the subject of the operator's token */
     bool has_begun;        /* the caller is repeating a command that returned a stage, so nothing is proposed again */
+    bool is_forced;        /* the operator asserts that no other region is suspended (closing/earlier_votes.h) */
     bool lifts_fence;      /* instead, this region continues without a lease until a peer grants one */
 };
 

@@ -156,6 +156,13 @@
 
       The request is idempotent. After 20 seconds it fails with `not_yet_stored`; the proposal then stands, and
       repeating the request continues the wait.
+    parameters:
+      - name: force
+        in: query
+        description: >-
+          If `true`, this region votes although its earlier incarnation may have voted to suspend another region. If that
+          suspension has happened, the named region cannot return with its store.
+        schema: {type: string, enum: ["true", "false"]}
     responses:
       "200":
         description: The region is suspended.

@@ -4,6 +4,7 @@
 #include "node/model/command.h"
 #include "node/model/render/render.h"
 #include "node/service/handlers.h"
+#include "node/service/request/query.h"
 #include "node/service/state/writing.h"
 
 #include <globalstate/json_document.h>
@@ -67,9 +68,11 @@ static int submit(struct gs_request *request, struct gs_response *response, stru
     if (suspending->command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    suspending->command->request.suspend = (struct gs_suspend_request){.region = request->target.segments[1],
-                                                                       .actor = request->principal->subject,
-                                                                       .has_begun = suspending->has_begun};
+    suspending->command->request.suspend =
+        (struct gs_suspend_request){.region = request->target.segments[1],
+                                    .actor = request->principal->subject,
+                                    .has_begun = suspending->has_begun,
+                                    .is_forced = gs_query_is(request, "force", "true")};
     return gs_await_command(request, suspending->command, examine);
 }
 

@@ -1,6 +1,7 @@
 """An operator suspends a region or lifts a fence: the routes, the commands, and what health and the metrics show.
 
 usage: test_suspend.py GLOBALSTATE"""
+import shutil
 import sqlite3
 import sys
 import tempfile
@@ -73,6 +74,22 @@ class Case(unittest.TestCase):
         self.assertEqual((answer.status, answer.json.get("code")), (409, "suspension_refused"), answer)
         self.assertRegex(answer.json["detail"], reason)
         wait_for("no proposal stands", lambda: node.status()["suspension"] is None)
+
+
+class NewIncarnation(Case):
+    def test_it_votes_with_force_if_the_failed_region_has_not_seen_it(self) -> None:
+        self.begin()
+        write(self.ap, "hero/ada", increment("/level"))
+        self.cluster.wait_converged()
+        self.ap.kill()
+        self.us.kill()
+        shutil.rmtree(Path(self.us.directory, "data"))
+        self.us.start()
+        wait_for(lambda: f"health names the remedy: {conditions(self.us)}",
+                 lambda: f"suspend {AP} --force" in conditions(self.us).get("home_unreachable", {}).get("remedy", ""))
+        self.assert_refused(self.us, "may have voted to suspend another region.*--force$")
+        self.assertIn(f"{AP} is suspended", self.command(self.us, "suspend", AP, "--force"))
+        self.assertEqual(write(self.eu, "hero/ada", increment("/level")), {"level": 2})
 
 
 class ByHand(Case):

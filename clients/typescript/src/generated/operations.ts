@@ -102,7 +102,7 @@ export interface Operations {
     /** Retire a region permanently: `POST /peers/{region}/retire`. */
     retirePeer: { arguments: { region: string; body?: Api.Retire }; result: Api.Retired };
     /** Suspend a failed region until it returns: `POST /peers/{region}/suspend`. */
-    suspendPeer: { arguments: { region: string }; result: Api.Suspension };
+    suspendPeer: { arguments: { region: string; force?: "true" | "false" | undefined }; result: Api.Suspension };
     /** Get a public aggregate: `GET /public/{type}/{id}`. */
     getPublic: { arguments: { type: Api.Name; id: Api.Name; ifNoneMatch?: string | undefined; fields?: string | string[]
         | undefined }; result: Api.PublicState | undefined };
@@ -313,7 +313,7 @@ export const ROUTES = {
     getOpenApi: ["GET", "/openapi.json", [], ["If-None-Match"], false],
     getPeers: ["GET", "/peers", [], [], false],
     retirePeer: ["POST", "/peers/{region}/retire", [], [], true],
-    suspendPeer: ["POST", "/peers/{region}/suspend", [], [], false],
+    suspendPeer: ["POST", "/peers/{region}/suspend", ["force"], [], false],
     getPublic: ["GET", "/public/{type}/{id}", ["fields"], ["If-None-Match"], false],
     getPublicEntries: ["GET", "/public/{type}/{id}/entries", ["path", "from", "limit", "top", "around", "n", "members",
         "separator", "minScore", "maxScore", "last", "order", "cursor", "since"], ["If-None-Match"], false],
