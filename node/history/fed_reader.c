@@ -6,9 +6,9 @@ struct overlay {
     struct gs_history_methods methods; /* the reader points to this member */
     const struct gs_history_methods *engine;
     struct gs_commit_feed *feed;
-    uint64_t generation;
-    struct gs_log_span span; /* of the transaction; zero until it is needed */
-    uint64_t position;       /* of the last record that came from the feed */
+    const _Atomic uint64_t *generation; /* the current one, to which the feed belongs */
+    struct gs_log_span span;            /* of the transaction; zero until it is needed */
+    uint64_t position;                  /* of the last record that came from the feed */
 };
 
 static struct overlay *overlay_of(const struct gs_history_reader *reader) {
@@ -32,7 +32,7 @@ static bool read_feed(struct gs_history_reader *reader, uint64_t position, const
     struct overlay *overlay = overlay_of(reader);
     struct gs_fed_record found = {0};
     const bool is_valid = gs_commit_feed_find(overlay->feed, position, origin, seq, &found) &&
-                          overlay->feed->generation == overlay->generation && has_position(reader, found.row.position);
+                          *overlay->generation == reader->generation && has_position(reader, found.row.position);
     if (is_valid) {
         gs_buffer_append(ret_record, found.row.record.bytes, found.row.record.length);
         overlay->position = found.row.position;
@@ -66,11 +66,12 @@ static void end(struct gs_history_reader *reader) {
     reader->methods->end(reader);
 }
 
-void gs_fed_reader_attach(struct gs_history_reader *reader, struct gs_commit_feed *feed) {
+void gs_fed_reader_attach(struct gs_history_reader *reader, struct gs_commit_feed *feed,
+                          const _Atomic uint64_t *generation) {
     struct overlay *overlay = malloc(sizeof *overlay);
     if (overlay != NULL) {
         *overlay = (struct overlay){
-            .methods = *reader->methods, .engine = reader->methods, .feed = feed, .generation = feed->generation};
+            .methods = *reader->methods, .engine = reader->methods, .feed = feed, .generation = generation};
         overlay->methods.record = record;
         overlay->methods.origin_record = origin_record;
         overlay->methods.end = end;

@@ -6,8 +6,9 @@
 #include "node/store/commit_feed.h"
 #include "node/store/history.h"
 
-/* Replaces the reader's methods until its transaction ends, which must happen before it is closed. `feed` must belong
- * to the reader's store now. The call does not block, and has no effect when out of memory. */
-void gs_fed_reader_attach(struct gs_history_reader *reader, struct gs_commit_feed *feed);
+/* Replaces the reader's methods until its transaction ends, which must happen before it is closed. The feed is used
+ * while `*generation` equals the reader's. The call does not block, and has no effect when out of memory. */
+void gs_fed_reader_attach(struct gs_history_reader *reader, struct gs_commit_feed *feed,
+                          const _Atomic uint64_t *generation);
 
 #endif

@@ -38,7 +38,8 @@ const char *gs_past_region(const struct gs_past *past, const gs_origin *origin);
 
 /* One record, read, checked and decoded. Zero-initialise; reusable; gs_past_record_close. */
 struct gs_past_record {
-    uint64_t position; /* 0: none is loaded */
+    uint64_t position;   /* 0: none is loaded */
+    uint64_t generation; /* of the reader that loaded it; a reader of another generation loads it again */
     struct gs_buffer bytes;
     struct gs_buffer versions; /* its version list */
     struct gs_slice listed;    /* the rest of that list, from the event `listed_event` on; or NULL */

@@ -117,7 +117,7 @@ static void hide(const struct gs_past *past, struct gs_past_record *record) {
 
 int gs_past_record_load(const struct gs_past *past, uint64_t position, struct gs_past_record *record,
                         struct gs_problem *problem) {
-    if (record->position == position && position != 0) {
+    if (record->position == position && position != 0 && record->generation == past->reader->generation) {
         hide(past, record);
         return 0;
     }
@@ -142,6 +142,7 @@ int gs_past_record_load(const struct gs_past *past, uint64_t position, struct gs
         gs_problem_set(problem, error, NULL, "log record %llu is damaged", (unsigned long long)position);
     }
     record->position = error == 0 ? position : 0;
+    record->generation = past->reader->generation;
     return error;
 }
 

@@ -27,7 +27,8 @@ struct gs_history_pool {
     uint32_t idle_count, lent_count;
     struct gs_history_reader *follower; /* of the attached store; NULL: there is none */
     bool following;                     /* it is lent */
-    uint64_t generation;
+    _Atomic uint64_t generation;
+    _Atomic uint64_t lost_before; /* the log lacks events of the generations below this one */
     bool attached;
     const struct gs_store *store;               /* borrowed while it is attached */
     uint32_t job_count;                         /* of the readers that jobs have or are waiting for */
@@ -89,7 +90,6 @@ int gs_history_pool_attach(struct gs_history_pool *pool, struct gs_store *store)
     error = error == 0 ? open_reader(pool, store, &pool->follower) : error;
     pool->attached = error == 0;
     pool->store = store;
-    pool->generation++;
     pthread_mutex_unlock(&pool->lock);
     if (error != 0) {
         gs_history_pool_detach(pool);
@@ -157,6 +157,7 @@ static int take(struct gs_history_pool *pool, const struct timespec *deadline, s
         error = GS_ESTORE;
     } else {
         *ret_reader = pool->lent[pool->lent_count++] = pool->idle[--pool->idle_count];
+        (*ret_reader)->generation = pool->generation;
     }
     pthread_mutex_unlock(&pool->lock);
     return error;
@@ -332,7 +333,7 @@ void gs_history_use_feed(struct gs_history_pool *pool, struct gs_history_reader 
     pthread_mutex_lock(&pool->lock);
     for (uint32_t i = 0; i < pool->lent_count; i++) {
         if (pool->lent[i] == reader && pool->store->feed != NULL) {
-            gs_fed_reader_attach(reader, pool->store->feed);
+            gs_fed_reader_attach(reader, pool->store->feed, &pool->generation);
         }
     }
     pthread_mutex_unlock(&pool->lock);
@@ -342,7 +343,10 @@ int gs_history_follow(struct gs_history_pool *pool, struct gs_history_reader **r
     pthread_mutex_lock(&pool->lock);
     struct gs_history_reader *reader = pool->follower;
     int error = reader == NULL ? GS_ESTORE : pool->following ? GS_EOVERLOADED : 0;
-    pool->following = pool->following || error == 0;
+    if (error == 0) {
+        pool->following = true;
+        reader->generation = pool->generation;
+    }
     pthread_mutex_unlock(&pool->lock);
     if (error != 0) {
         return error;
@@ -357,10 +361,18 @@ int gs_history_follow(struct gs_history_pool *pool, struct gs_history_reader **r
 }
 
 uint64_t gs_history_generation(struct gs_history_pool *pool) {
-    pthread_mutex_lock(&pool->lock);
-    uint64_t generation = pool->generation;
-    pthread_mutex_unlock(&pool->lock);
-    return generation;
+    return pool->generation;
+}
+
+bool gs_history_went_back(struct gs_history_pool *pool, uint64_t generation) {
+    return generation < pool->lost_before;
+}
+
+void gs_history_raise_generation(struct gs_history_pool *pool, bool went_back) {
+    if (went_back) { /* a thread that sees the new generation must also see the loss */
+        pool->lost_before = pool->generation + 1;
+    }
+    pool->generation++;
 }
 
 void gs_history_pool_note_damage(struct gs_history_pool *pool) {

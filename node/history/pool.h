@@ -60,8 +60,13 @@ void gs_history_use_feed(struct gs_history_pool *pool, struct gs_history_reader 
  * GS_ESTORE (there is no store), GS_EIO, GS_ECORRUPT. */
 int gs_history_follow(struct gs_history_pool *pool, struct gs_history_reader **ret_reader);
 void gs_history_hurry(struct gs_history_pool *pool);
-/* Another number whenever a store was attached: its log may be another one. */
+
+/* Returns the generation of derived data (node/README.md). Read it before the data is derived. */
 uint64_t gs_history_generation(struct gs_history_pool *pool);
+/* True if the log has lost events since that generation, so that its positions and versions may be used again. */
+bool gs_history_went_back(struct gs_history_pool *pool, uint64_t generation);
+/* Only the event loop calls this function. */
+void gs_history_raise_generation(struct gs_history_pool *pool, bool went_back);
 
 /* A borrower has met damage (GS_ECORRUPT). */
 void gs_history_pool_note_damage(struct gs_history_pool *pool);

@@ -24,7 +24,7 @@ struct gs_seasons;
 struct gs_season_read {
     struct gs_slice type, id;
     const struct gs_season *season;
-    uint64_t generation; /* the result of gs_history_generation, which changes when the store is replaced */
+    uint64_t generation; /* gs_history_generation, or that of the reader */
     /* The result of gs_core_strike_epoch, taken before the store is read. It changes with `strike` operations, which
      * can alter ended seasons. */
     uint64_t strike_epoch;

@@ -43,8 +43,6 @@ struct gs_insight_feed {
     char region[GS_FEED_NAME_SIZE];
     struct gs_shard shard;
     struct gs_vector counted; /* The last counted event of each origin. */
-    /* The greatest counted timestamp of this region, now and when a cut last removed counted events. */
-    gs_hlc own_clock, cut_clock;
     struct gap gaps[GS_FEED_GAPS_MAX];
     uint32_t gap_count;
     uint64_t missing_ms; /* All uncounted events were stored after this time. */
@@ -62,22 +60,32 @@ static void copy_region(char to[GS_FEED_NAME_SIZE], const char *name) {
     to[length] = '\0';
 }
 
-struct gs_insight_feed *gs_insight_feed_new(const char *region, struct gs_shard shard) {
-    struct gs_insight_feed *feed = calloc(1, sizeof *feed);
+/* Sketches cannot subtract events, so after a loss everything is counted again. Returns false when out of memory. */
+static bool reset(struct gs_insight_feed *feed) {
     uint8_t secret[16];
     randombytes_buf(secret, sizeof secret);
-    if (feed == NULL) {
-        return NULL;
+    struct gs_insight *insight = gs_insight_new(secret);
+    if (insight == NULL) {
+        return false;
     }
-    feed->insight = gs_insight_new(secret);
-    if (feed->insight == NULL) {
+    gs_insight_free(feed->insight);
+    feed->insight = insight;
+    gs_vector_close(&feed->counted);
+    feed->gap_count = 0;
+    feed->last_ms = feed->gap_end_ms = feed->conflict = 0;
+    feed->missing_ms = feed->whole_ms = UINT64_MAX;
+    return true;
+}
+
+struct gs_insight_feed *gs_insight_feed_new(const char *region, struct gs_shard shard) {
+    struct gs_insight_feed *feed = calloc(1, sizeof *feed);
+    if (feed == NULL || !reset(feed)) {
         free(feed);
         return NULL;
     }
     copy_region(feed->region, region);
     feed->shard = shard;
     feed->end = &feed->first;
-    feed->missing_ms = feed->whole_ms = UINT64_MAX;
     pthread_mutex_init(&feed->queue_lock, NULL);
     pthread_mutex_init(&feed->look_lock, NULL);
     return feed;
@@ -191,9 +199,8 @@ static int count_to(struct gs_insight_feed *feed, const gs_origin *origin, uint6
 
 /* A core's initial events were written before it started, possibly by a commit with an uncertain outcome. */
 static void begin(struct gs_insight_feed *feed, const struct parcel *parcel) {
-    for (uint32_t i = 0; i < feed->counted.count; i++) {
-        const struct gs_head *head = &feed->counted.heads[i];
-        feed->cut_clock = head->seq > gs_vector_seq(&parcel->stored, &head->origin) ? feed->own_clock : feed->cut_clock;
+    if (!gs_vector_covers(&parcel->stored, &feed->counted)) {
+        (void)reset(feed); /* Without memory, the lost events remain counted. */
     }
     for (uint32_t i = 0; i < parcel->stored.count; i++) {
         const struct gs_head *head = &parcel->stored.heads[i];
@@ -222,13 +229,7 @@ static int see(struct gs_insight_feed *feed, const struct gs_record *record, con
                                                  .now_ms = now_ms,
                                                  .shard = feed->shard};
         uint64_t before = gs_insight_anomalies(feed->insight);
-        /* A return from a suspension writes the removed events again, with their timestamps. */
-        if (!source.is_ours || is_old || head->clock_first > feed->cut_clock) {
-            gs_insight_see(feed->insight, events, head->count, &source);
-        }
-        if (source.is_ours && head->clock_first > feed->own_clock) {
-            feed->own_clock = head->clock_first;
-        }
+        gs_insight_see(feed->insight, events, head->count, &source);
         if (source.is_ours && feed->gap_count == 0) {
             atomic_fetch_add(&feed->alarms, gs_insight_anomalies(feed->insight) - before);
         }
@@ -358,6 +359,7 @@ void gs_insight_feed_filled(struct gs_insight_feed *feed, uint64_t since_ms) {
         feed->gaps[left] = feed->gaps[i];
         left += feed->gaps[i].told ? 0 : 1;
     }
+    is_whole = is_whole || left == feed->gap_count; /* the caller's gaps were dropped by a reset */
     feed->gap_count = left;
     feed->missing_ms = left > 0 ? feed->missing_ms : UINT64_MAX;
     feed->whole_ms = is_whole ? feed->whole_ms : since_ms;

@@ -37,7 +37,7 @@ void gs_insight_feed_name(struct gs_insight_feed *feed, const gs_origin *origin,
 /* Returns the number of origins that gs_insight_feed_name has registered. */
 uint32_t gs_insight_feed_names(struct gs_insight_feed *feed);
 /* Reports that the node's core has started, and that the log holds the events in `stored`. Those that the analytics
- * have not counted are read from the log later. */
+ * have not counted are read from the log later. If the log lacks a counted event, the analytics begin anew. */
 void gs_insight_feed_start(struct gs_insight_feed *feed, const struct gs_vector *stored, uint64_t now_ms);
 /* Reports the result of a commit, and retains the commit if it succeeded. `commit` is NULL if there is no copy. */
 void gs_insight_feed_stored(struct gs_insight_feed *feed, struct gs_fed_commit *commit, int error, uint64_t now_ms);

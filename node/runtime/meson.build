@@ -70,6 +70,7 @@ runtime_lib = static_library(
     'loop/node_controls.c',
     'loop/node_evidence.c',
     'loop/node_free.c',
+    'loop/node_generation.c',
     'loop/node_heal.c',
     'loop/node_identity.c',
     'loop/node_insight.c',

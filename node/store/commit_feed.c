@@ -79,7 +79,6 @@ void gs_commit_feed_reset(struct gs_commit_feed *feed) {
     evict_up_to(feed, UINT64_MAX);
     feed->window.after = 0;
     feed->held_position = 0;
-    feed->generation++;
     pthread_mutex_unlock(&feed->lock);
 }
 

@@ -24,7 +24,6 @@ struct gs_fed_record {
 
 struct gs_commit_feed {
     atomic_bool has_consumer;
-    _Atomic uint64_t generation;     /* counts the calls of gs_commit_feed_reset */
     _Atomic uint64_t held_position;  /* of the last record that was passed to the store */
     struct gs_fed_commit *in_flight; /* the commit that is being stored; only the event loop uses it */
     pthread_mutex_t lock;            /* guards the members below */
@@ -53,7 +52,7 @@ void gs_commit_feed_interrupt(struct gs_commit_feed *feed);
 /* Removes the records up to `position` from the window, including those that are being stored. It does not affect
  * commits that are held later. Any thread may call it, and `feed` may be NULL. */
 void gs_commit_feed_forget(struct gs_commit_feed *feed, uint64_t position);
-/* Empties the feed for a store that was just opened, whose log may be a different one. */
+/* Empties the feed at the end of a core, because the next one may have a different log. */
 void gs_commit_feed_reset(struct gs_commit_feed *feed);
 /* Looks up the record at `position` in the window. Unless `origin` is NULL, it instead searches for the record with
  * that origin's event `seq`, beginning near `position`. After a success, the caller releases `ret_record->commit`. */

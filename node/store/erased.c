@@ -14,6 +14,7 @@
 struct subject {
     struct gs_table_entry entry; /* key: the id, which follows the struct */
     gs_hlc cutoff;
+    gs_hlc confirmed; /* the greatest cutoff since gs_erased_doubt_subjects */
 };
 
 struct set {
@@ -148,6 +149,9 @@ int gs_erased_add_subject(struct gs_erased *erased, struct gs_slice id, gs_hlc c
     struct set *set = (struct set *)erased;
     pthread_mutex_lock(&set->lock);
     struct subject *subject = obtain_subject(set, id);
+    if (subject != NULL && cutoff > subject->confirmed) {
+        subject->confirmed = cutoff;
+    }
     if (subject != NULL && cutoff > subject->cutoff) {
         subject->cutoff = cutoff;
         atomic_store(&set->latest_cutoff, gs_hlc_observe(atomic_load(&set->latest_cutoff), cutoff));
@@ -155,4 +159,21 @@ int gs_erased_add_subject(struct gs_erased *erased, struct gs_slice id, gs_hlc c
     }
     pthread_mutex_unlock(&set->lock);
     return subject != NULL ? 0 : GS_ENOMEM;
+}
+
+void gs_erased_doubt_subjects(struct gs_erased *erased) {
+    const struct gs_table *subjects = &((struct set *)erased)->subjects;
+    for (struct gs_table_entry *it = gs_table_next(subjects, NULL); it != NULL; it = gs_table_next(subjects, it)) {
+        ((struct subject *)it)->confirmed = 0;
+    }
+}
+
+void gs_erased_settle_subjects(struct gs_erased *erased) {
+    struct set *set = (struct set *)erased;
+    const struct gs_table *subjects = &set->subjects;
+    pthread_mutex_lock(&set->lock);
+    for (struct gs_table_entry *it = gs_table_next(subjects, NULL); it != NULL; it = gs_table_next(subjects, it)) {
+        ((struct subject *)it)->cutoff = ((struct subject *)it)->confirmed;
+    }
+    pthread_mutex_unlock(&set->lock);
 }

@@ -28,9 +28,12 @@ void gs_erased_free(struct gs_erased *erased);
  * current names. Returns 0, or GS_ENOMEM if not all names could be added. */
 int gs_erased_add(struct gs_erased *erased, const struct gs_slice *names, uint32_t count, bool replaces);
 
-/* Marks a subject as erased: responses hide it as the actor of events up to the time `cutoff`. The id is copied. A
- * cutoff never decreases, and subjects are never removed from the set. Returns 0 or GS_ENOMEM. */
+/* Marks a subject as erased: responses hide it as the actor of events up to the time `cutoff`. The id is copied. The
+ * call never lowers a cutoff. Returns 0 or GS_ENOMEM. */
 int gs_erased_add_subject(struct gs_erased *erased, struct gs_slice id, gs_hlc cutoff);
+/* The second call withdraws the erasures that were not added again since the first. They stay in effect until then. */
+void gs_erased_doubt_subjects(struct gs_erased *erased);
+void gs_erased_settle_subjects(struct gs_erased *erased);
 /* Returns the time up to which the subject is hidden as the actor of events, or 0 if it was never erased. */
 gs_hlc gs_erased_cutoff(struct gs_erased *erased, struct gs_actor_id id);
 

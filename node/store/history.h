@@ -96,6 +96,7 @@ struct gs_history_methods {
 struct gs_history_reader {
     const struct gs_history_methods *methods;
     struct gs_erased *erased; /* borrowed, or NULL; the methods ignore it, and node/history hides these aggregates */
+    uint64_t generation;      /* gs_history_generation when the reader was lent; the methods ignore it */
     bool index_is_damaged;    /* set by node/history/index_check.h, and reset by the reader's owner */
 };
 

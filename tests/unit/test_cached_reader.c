@@ -245,6 +245,8 @@ static void test_the_cache_does_not_outlive_its_store(void **state) {
     struct fixture *fixture = *state;
     write_to(fixture, "a");
     gs_history_pool_detach(fixture->pool);
+    gs_commit_feed_reset(&fixture->feed);
+    gs_history_raise_generation(fixture->pool, false);
     assert_int_equal(gs_history_pool_attach(fixture->pool, fixture->lagging), 0);
     assert_int_equal(begin(fixture), fixture->last - 2);
 }

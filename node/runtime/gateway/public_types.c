@@ -112,6 +112,10 @@ void gs_public_types_follow(struct gs_public_types *types, const struct gs_core 
     static const char schemas[] = GS_SCHEMA_TYPE "/";
     const size_t length = sizeof schemas - 1;
     bool read_again = event == GS_CORE_START || types->stale;
+    /* The previous core may have served other states, and did not report its last commit. */
+    for (uint32_t i = 0; event == GS_CORE_START && changed != NULL && i < types->count; i++) {
+        changed(context, name_of(&types->entries[i]));
+    }
     for (uint32_t i = 0; i < update->publish_count; i++) {
         struct gs_slice key = update->publishes[i].key;
         if (event != GS_CORE_STORED && update->publishes[i].view != NULL) {

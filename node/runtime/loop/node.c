@@ -193,6 +193,9 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
         gs_causal_gate_open(gs_gateway_causal_gate(node->gateway));
     }
     gs_public_types_follow(gs_gateway_public_types(node->gateway), node->core, event, update, tell_cache, node->purger);
+    if (event == GS_CORE_START) {
+        gs_node_begin_generation(node);
+    }
     if (changed) {
         gs_news_tell(gs_gateway_news(node->gateway));
     }

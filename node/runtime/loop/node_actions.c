@@ -145,20 +145,18 @@ static void discard_core(struct gs_node *node) {
         node->snapshots_refused += stats.snapshots_refused;
         node->failure = gs_failure_save(node->core);
     }
+    gs_node_end_generation(node);
     gs_core_free(node->core);
     node->core = NULL;
-    gs_view_cache_clear(gs_gateway_cache(node->gateway));
-    gs_rebuilder_forget(node->rebuilder);
-    gs_request_keeper_forget(node->requests);
     gs_node_drop_links(node);
 }
 
 static void close_store(struct gs_node *node) {
+    gs_remover_detach(node->remover);
+    gs_history_pool_detach(gs_gateway_history(node->gateway)); /* the next generation gets no reader of this store */
     discard_core(node);
     gs_core_free(node->successor);
     node->successor = NULL;
-    gs_remover_detach(node->remover);
-    gs_history_pool_detach(gs_gateway_history(node->gateway));
     gs_loader_detach(node->loader);
     gs_store_thread_stop(node->store, on_closed, node);
     node->store = NULL;

@@ -20,6 +20,7 @@ static void finish(struct gs_node *node) {
     gs_remover_free(node->remover);
     gs_note_list_close(&node->notes_before_cut);
     gs_note_list_close(&node->early_notes);
+    gs_vector_close(&node->stored_before);
     free(node);
     if (closed != NULL) {
         closed(context);

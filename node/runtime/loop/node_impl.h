@@ -107,6 +107,7 @@ struct gs_node {
     const char *unwitnessed;                     /* why there is none, until that is logged */
     uint64_t snapshot_chunks, snapshots_refused; /* by earlier cores */
     struct gs_core *successor;                   /* owned; the core that begins with a snapshot, or NULL */
+    struct gs_vector stored_before;              /* by the previous core, until the next one starts; owned */
     struct gs_troubles troubles;
     struct gs_relatives relatives;
     uint64_t log_healed; /* records */
@@ -189,6 +190,12 @@ int gs_node_start_store(struct gs_node *node, struct gs_store *opened, struct gs
 void gs_node_act(struct gs_node *node, enum gs_recovery_action action);
 /* Reports that the core has requested a reload, and carries out the result. */
 void gs_node_end_core(struct gs_node *node);
+
+/* node_generation.c */
+/* Call it before the core is freed. */
+void gs_node_end_generation(struct gs_node *node);
+/* Call it when a new core's start has been published. */
+void gs_node_begin_generation(struct gs_node *node);
 
 /* node_keys.c */
 /* Starts the job that verifies and repairs the files of old idempotency keys. */

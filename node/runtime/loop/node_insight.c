@@ -26,7 +26,8 @@ static void pass_names(const struct gs_node *node, struct gs_insight_feed *feed,
 
 void gs_node_tell_insight(struct gs_node *node, const struct gs_core_event *event) {
     struct gs_insight_feed *feed = gs_gateway_insight(node->gateway);
-    if (event->type != GS_CORE_START && event->type != GS_CORE_STORED) {
+    if ((event->type != GS_CORE_START && event->type != GS_CORE_STORED) ||
+        gs_recovery_has(node->recovery, GS_MARK_FETCH)) {
         return;
     }
     const struct gs_vector *stored = gs_core_stored(node->core);

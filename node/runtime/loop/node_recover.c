@@ -8,7 +8,6 @@
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/cut_log.h"
 #include "node/runtime/recovery/recovery.h"
-#include "node/store/commit_feed.h"
 #include "node/store/engine.h"
 #include "node/store/outage.h"
 
@@ -292,7 +291,6 @@ int gs_node_start_store(struct gs_node *node, struct gs_store *opened, struct gs
     node->subject_remover.pass.database_url = node->config.database_url;
     node->shares_commits = gs_store_engine_of(node->config.database_url, NULL)->is_server;
     store->feed = gs_news_commits(gs_gateway_news(node->gateway));
-    gs_commit_feed_reset(store->feed);
     struct gs_store_callbacks callbacks = gs_node_store_callbacks(node);
     struct gs_history_pool *history = gs_gateway_history(node->gateway);
     error = node->core != NULL && !gs_recovery_has(node->recovery, GS_MARK_FETCH)

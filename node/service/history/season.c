@@ -66,13 +66,13 @@ static int end_step(int error, struct gs_fault *fault) {
 }
 
 static int read_log(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    const struct gs_season_read *read = &begin_step(request, response, fault)->read;
+    struct gs_season_read *read = &begin_step(request, response, fault)->read;
     struct gs_look look = {0};
     int error = gs_look_open(request, &look, fault);
-    if (error == 0 && gs_history_generation(look.pool) != read->generation) {
-        error = GS_ESTORE; /* the store was just replaced, and the reader may belong to either log */
+    if (error == 0) {
+        read->generation = look.past.reader->generation;
+        error = gs_seasons_read(request->service->seasons, &look.past, read, &fault->problem);
     }
-    error = error != 0 ? error : gs_seasons_read(request->service->seasons, &look.past, read, &fault->problem);
     if (error == GS_EGONE) {
         error = gs_look_gone(&look, read->type, read->id, fault);
     }

@@ -10,8 +10,7 @@ struct reader {
     struct gs_history_pool *pool;
     struct gs_commit_feed *feed;
     struct gs_commit_cache cache;
-    uint64_t generation; /* the generation of the store to which the cache belongs */
-    uint64_t next;       /* gs_cached_reader_seek */
+    uint64_t next; /* gs_cached_reader_seek */
 
     /* As of the last read transaction of the store. */
     struct gs_base base;
@@ -33,18 +32,16 @@ static uint64_t last_cached(const struct reader *reader) {
     return reader->cache.count > 0 ? reader->cache.first + reader->cache.count - 1 : 0;
 }
 
-/* Commits that were queued when the store was opened again may belong to another log. */
+/* The end of a generation interrupts the feed. */
 static void take_commits(struct reader *reader) {
     bool interrupted = false;
+    reader->history.generation = gs_history_generation(reader->pool);
     struct gs_fed_commit *commits = gs_commit_feed_take(reader->feed, &interrupted);
-    const uint64_t generation = gs_history_generation(reader->pool);
-    const bool is_same_store = generation == reader->generation;
-    reader->generation = generation;
-    if (interrupted || !is_same_store) {
+    if (interrupted) {
         gs_commit_cache_clear(&reader->cache);
         reader->is_joined = false;
     }
-    for (const struct gs_fed_commit *commit = commits; commit != NULL && is_same_store; commit = commit->next) {
+    for (const struct gs_fed_commit *commit = commits; commit != NULL; commit = commit->next) {
         reader->is_joined = gs_commit_cache_add(&reader->cache, commit) == 0 && reader->is_joined;
     }
     gs_fed_commits_free(commits);
@@ -57,7 +54,7 @@ static int open_store(struct reader *reader) {
     error = error == 0 ? store->methods->base(store, &reader->base) : error;
     reader->is_joined = error == 0 && reader->cache.count > 0 && reader->store_indexed + 1 >= reader->cache.first &&
                         reader->store_last >= last_cached(reader) && reader->base.position < reader->cache.first &&
-                        gs_history_generation(reader->pool) == reader->generation;
+                        store->generation == reader->history.generation;
     return error;
 }
 
@@ -101,6 +98,7 @@ static int begin(struct gs_history_reader *history) {
         end(history);
         return error;
     }
+    history->generation = suffices ? history->generation : reader->store->generation;
     reader->uses_cache = reader->is_joined && cached >= reader->store_indexed;
     reader->last = suffices ? cached : reader->store_last;
     reader->indexed = reader->uses_cache ? cached : reader->store_indexed;

@@ -131,6 +131,8 @@ static int look(struct gs_feed_follow *follow, struct gs_fault *fault) {
     error = error == 0 ? reader->methods->base(reader, &base) : error;
     if (error != 0) {
         error = gs_fault_set(fault, error);
+    } else if (follow->placed && gs_history_went_back(follow->look.pool, follow->generation)) {
+        error = gs_problem_set(&fault->problem, GS_ESTORE, NULL, "the log has lost events; repeat the request");
     } else if (!follow->placed) {
         error = find_place(follow, &base, fault);
         follow->placed = error == 0;
@@ -148,6 +150,7 @@ int gs_feed_follow_await_read(struct gs_request *request, gs_step_fn step) {
     struct gs_feed_follow *follow = request->state;
     struct gs_gateway *gateway = request->service->gateway;
     follow->news = gs_news_count(gs_gateway_news(gateway));
+    follow->generation = follow->placed ? follow->generation : gs_history_generation(gs_gateway_history(gateway));
     gs_causal_gate_copy_token(gs_gateway_causal_gate(gateway), follow->stored);
     return gs_await_look(request, step);
 }

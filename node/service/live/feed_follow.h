@@ -20,11 +20,12 @@ struct gs_feed_follow {
     struct gs_causal_token *stored; /* the events that the node had stored before this read */
     bool at_end;                    /* the follower begins after the last event */
     bool knows_cut, placed;
-    uint64_t last;    /* the position of the last log record that the current read can see */
-    uint64_t news;    /* the count of change notifications before this read */
-    gs_step_fn poll;  /* the step with which a waiting follower polls for changes */
-    gs_step_fn after; /* the step that follows each wait */
-    uint64_t sent_ms; /* when the stream last sent data, for the keep-alive of gs_event_stream_send */
+    uint64_t generation; /* gs_history_generation before the position was found */
+    uint64_t last;       /* the position of the last log record that the current read can see */
+    uint64_t news;       /* the count of change notifications before this read */
+    gs_step_fn poll;     /* the step with which a waiting follower polls for changes */
+    gs_step_fn after;    /* the step that follows each wait */
+    uint64_t sent_ms;    /* when the stream last sent data, for the keep-alive of gs_event_stream_send */
 };
 
 /* Starts following the feed at `since`: a cursor of any region, "now", or empty for the oldest event. Continues with

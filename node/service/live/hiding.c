@@ -31,13 +31,13 @@ static uint64_t key_of(const struct lookup *lookup, enum fact fact, uint64_t ver
 }
 
 static uint64_t get(const struct lookup *lookup, enum fact fact, uint64_t version) {
-    const struct gs_shown_item *item = gs_shown_find(&lookup->hub->hiding.facts, key_of(lookup, fact, version));
+    const struct gs_shown_item *item = gs_shown_find(&lookup->hub->caches.hiding.facts, key_of(lookup, fact, version));
     return item != NULL ? item->version : 0;
 }
 
 static void put(struct lookup *lookup, enum fact fact, uint64_t version, uint64_t value) {
     const struct gs_shown_item item = {.hash = key_of(lookup, fact, version), .version = value};
-    lookup->error = lookup->error != 0 ? lookup->error : gs_shown_put(&lookup->hub->hiding.facts, &item);
+    lookup->error = lookup->error != 0 ? lookup->error : gs_shown_put(&lookup->hub->caches.hiding.facts, &item);
 }
 
 void gs_hiding_reset(struct gs_hiding *hiding, uint64_t position) {
@@ -46,8 +46,8 @@ void gs_hiding_reset(struct gs_hiding *hiding, uint64_t position) {
 }
 
 static struct lookup begin(struct gs_hub *hub, const struct gs_change_ask *ask) {
-    if (hub->hiding.facts.count >= FACTS_MAX) {
-        gs_hiding_reset(&hub->hiding, hub->tail.last);
+    if (hub->caches.hiding.facts.count >= FACTS_MAX) {
+        gs_hiding_reset(&hub->caches.hiding, hub->tail.last);
     }
     return (struct lookup){.hub = hub, .ask = ask};
 }
@@ -116,7 +116,7 @@ static const struct gs_event_cursor *visit(struct lookup *lookup, uint64_t versi
 /* Finds an expiry event that precedes the cache. A late write has an earlier timestamp than the announcement, unless
  * its region lacked the expiry time. If the preceding event is gone, it may have been an announcement. */
 static void search(struct lookup *lookup, uint64_t newest) {
-    const struct gs_hiding *hiding = &lookup->hub->hiding;
+    const struct gs_hiding *hiding = &lookup->hub->caches.hiding;
     const uint64_t from = lookup->ask->from;
     const uint64_t searched = get(lookup, SEARCHED_FROM, 0);
     const struct gs_event_cursor *at = searched == 0 || searched > from + 1 ? visit(lookup, from + 1) : NULL;

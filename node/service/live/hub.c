@@ -37,9 +37,9 @@ int gs_hub_open(struct gs_hub *hub, struct gs_gateway *gateway, const char *regi
     memcpy(hub->unlogged.secret, hub->recent.secret, sizeof hub->recent.secret);
     hub->watchers = calloc(WATCHERS, sizeof(struct gs_selector *));
     hub->watcher_count = WATCHERS;
-    hub->views = gs_hub_views_new();
+    hub->caches.views = gs_hub_views_new();
     hub->scratch = malloc(sizeof *hub->scratch);
-    if (gs_tail_open(&hub->tail, gateway, region) != 0 || hub->watchers == NULL || hub->views == NULL ||
+    if (gs_tail_open(&hub->tail, gateway, region) != 0 || hub->watchers == NULL || hub->caches.views == NULL ||
         hub->scratch == NULL) {
         gs_hub_close(hub);
         return GS_ENOMEM;
@@ -47,14 +47,21 @@ int gs_hub_open(struct gs_hub *hub, struct gs_gateway *gateway, const char *regi
     return 0;
 }
 
+static void empty_caches(struct gs_hub *hub) {
+    gs_journal_close(&hub->caches.journal);
+    gs_hiding_reset(&hub->caches.hiding, hub->tail.position);
+    gs_hub_views_clear(hub->caches.views);
+    hub->caches = (struct gs_hub_caches){
+        .generation = hub->tail.generation, .hiding = hub->caches.hiding, .views = hub->caches.views};
+}
+
 void gs_hub_close(struct gs_hub *hub) {
     gs_tail_close(&hub->tail);
     gs_recent_close(&hub->recent);
     gs_recent_close(&hub->unlogged);
-    gs_journal_close(&hub->journal);
     gs_live_position_release(hub->head);
-    gs_hiding_reset(&hub->hiding, 0);
-    gs_hub_views_free(hub->views);
+    empty_caches(hub);
+    free(hub->caches.views);
     free(hub->scratch);
     free(hub->watchers);
     *hub = (struct gs_hub){0};
@@ -185,7 +192,7 @@ static void mark(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct
 static int on_record(void *context) {
     struct gs_hub *hub = context;
     const struct gs_journal_record *summary = NULL;
-    int error = gs_journal_add(&hub->journal, &hub->recent, &hub->tail.cursor, &summary);
+    int error = gs_journal_add(&hub->caches.journal, &hub->recent, &hub->tail.cursor, &summary);
     for (uint32_t i = 0; error == 0 && i < summary->change_count; i++) {
         const struct gs_journal_change *change = &summary->changes[i];
         if (change->is_foreign) {
@@ -219,7 +226,6 @@ static int move_head(struct gs_hub *hub) {
 /* Volatile changes may have been missed, so live queries with volatile states must receive them again. */
 static void begin_run(struct gs_hub *hub) {
     hub->run = (uint64_t)randombytes_random() << 16 | randombytes_uniform(UINT16_MAX) | 1;
-    hub->generation = hub->tail.generation;
     for (struct gs_client *client = hub->clients; client != NULL; client = client->next) {
         for (struct gs_live_query *one = client->queries; one != NULL; one = one->next) {
             if (one->has_volatile && (one->step == GS_STEP_FOLLOW || one->behind)) {
@@ -232,11 +238,9 @@ static void begin_run(struct gs_hub *hub) {
 
 /* Starts at the end of the log, without data about earlier changes. */
 static int begin(struct gs_hub *hub) {
-    gs_journal_close(&hub->journal);
-    gs_hub_views_clear(hub->views);
+    empty_caches(hub);
     gs_recent_begin(&hub->recent, hub->tail.position);
     gs_recent_begin(&hub->unlogged, hub->tail.position);
-    gs_hiding_reset(&hub->hiding, hub->tail.position);
     int error = move_head(hub);
     if (error == 0) {
         begin_run(hub);
@@ -331,9 +335,8 @@ static int begin_read(struct gs_hub *hub) {
     if (error == GS_EWENTBACK || (error == 0 && hub->head == NULL)) {
         error = begin(hub);
         reset_all(hub);
-    } else if (error == 0 && hub->generation != hub->tail.generation) {
-        gs_journal_close(&hub->journal);
-        gs_hub_views_clear(hub->views);
+    } else if (error == 0 && hub->caches.generation != hub->tail.generation) {
+        empty_caches(hub);
         begin_run(hub); /* the core was loaded again, without its volatile aggregates */
     }
     hub->idle = hub->idle && error != 0;

@@ -51,21 +51,26 @@ struct gs_client {
     void *owner;                       /* the caller's context from gs_hub_join, which is passed to `wake` */
 };
 
-struct gs_hub {
-    struct gs_tail tail;
+/* All that the hub can derive again from the log or from states. It is emptied as a whole for each generation. */
+struct gs_hub_caches {
+    uint64_t generation; /* gs_history_generation */
     struct gs_journal journal;
     struct gs_hiding hiding;
+    struct gs_hub_views *views; /* states and change texts (views.c); owned */
+};
+
+struct gs_hub {
+    struct gs_tail tail;
+    struct gs_hub_caches caches;
     struct gs_recent recent;       /* the newest version of each aggregate that has changed in the log */
     struct gs_recent unlogged;     /* changes of volatile and repaired aggregates; it uses the hash key of `recent` */
     uint64_t run;                  /* a random nonzero id for the period in which `unlogged` has missed no change */
-    uint64_t generation;           /* gs_history_generation when `run` was chosen, to detect a reopened store */
     struct gs_cursor *scratch;     /* a temporary cursor for use within one call; owned */
     struct gs_live_position *head; /* the position up to which the hub has read the log */
     struct gs_selector **watchers; /* a chained hash table of the watched selectors */
     uint32_t watcher_count;
     struct gs_client *clients;
     uint32_t client_count;
-    struct gs_hub_views *views; /* the cache of states and change texts (views.c) */
     uint64_t iterations;
     /* the count of change notifications just before gs_hub_iterate last read the end of the log successfully */
     uint64_t iteration_news;

@@ -37,13 +37,13 @@ int gs_scan_newest(struct gs_scan *scan, const struct gs_journal_change *change,
 
 static int load(struct gs_scan *scan, uint64_t position, const struct gs_journal_record **ret_summary) {
     struct gs_hub *hub = scan->hub;
-    *ret_summary = gs_journal_find(&hub->journal, position);
+    *ret_summary = gs_journal_find(&hub->caches.journal, position);
     scan->work += *ret_summary != NULL ? RECORD_WORK : STORE_WORK;
     if (*ret_summary != NULL) {
         return 0;
     }
     int error = gs_tail_check(&hub->tail, gs_event_cursor_seek(&hub->tail.cursor, position, 0));
-    error = error == 0 ? gs_journal_add(&hub->journal, &hub->recent, &hub->tail.cursor, ret_summary) : error;
+    error = error == 0 ? gs_journal_add(&hub->caches.journal, &hub->recent, &hub->tail.cursor, ret_summary) : error;
     scan->work += error == 0 ? (uint64_t)(*ret_summary)->change_count * RECORD_WORK : 0;
     return error;
 }

@@ -10,7 +10,7 @@ struct gs_scan {
     struct gs_live_query *query;
     struct gs_live_progress *progress; /* the live query's progress, or a copy for looking ahead */
     uint64_t work;                     /* the work done so far, which is limited because other clients are waiting */
-    /* the record at which the scan stopped; valid until the record cache (hub->journal) is used again */
+    /* the record at which the scan stopped; valid until the record cache (hub->caches.journal) is used again */
     const struct gs_journal_record *record;
     const struct gs_journal_change *change;
 };
@@ -20,7 +20,8 @@ struct gs_scan {
  * for the log's index, GS_EGONE if required records were removed, GS_ENOMEM and the errors of the store. */
 int gs_scan_next(struct gs_scan *scan);
 
-/* Reloads scan->record and scan->change, which any other use of the record cache (hub->journal) can invalidate. */
+/* Reloads scan->record and scan->change, which any other use of the record cache (hub->caches.journal) can invalidate.
+ */
 int gs_scan_reload(struct gs_scan *scan);
 
 /* Finds the newest version of the changed aggregate whose event can already be read from the log. Returns 0, GS_EGONE

@@ -213,6 +213,7 @@ static int take_cursor(struct gs_request *request, struct gs_response *response,
         following->cursor.length = 0;
         gs_feed_follow_write_cursor(feed, &following->cursor);
     }
+    feed->placed = false; /* a state depends on no position, so the stream continues in any log */
     gs_feed_follow_end_read(feed);
     return error != 0 ? error : gs_step_then(request, fetch_state);
 }

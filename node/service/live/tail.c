@@ -87,17 +87,17 @@ static int begin(struct gs_tail *tail, const struct gs_causal_token *stored) {
     return error;
 }
 
-/* Checks that reading can continue. It cannot if unread records were removed, or if a reopened store holds another log
- * that lacks the last record read. Returns 0, GS_EWENTBACK, or the error of a failed read. */
+/* Checks that reading can continue. It cannot if unread records were removed, if events were lost, or if the log
+ * lacks the last record read. Returns 0, GS_EWENTBACK, or the error of a failed read. */
 static int check_log(struct gs_tail *tail, uint64_t generation) {
     gs_hash hash = {0};
-    if (!tail->begun || tail->last < tail->position || tail->position < tail->base.position) {
+    if (!tail->begun || tail->last < tail->position || tail->position < tail->base.position ||
+        gs_history_went_back(gs_gateway_history(tail->gateway), tail->generation)) {
         return GS_EWENTBACK;
     }
     if (tail->generation == generation || tail->position == 0) {
         return 0;
     }
-    gs_past_records_close(&tail->records);
     int error = read_hash(tail, tail->position, &hash);
     if (error == GS_EIO || error == GS_ENOMEM) {
         return error;
@@ -105,9 +105,7 @@ static int check_log(struct gs_tail *tail, uint64_t generation) {
     return error == 0 && memcmp(&hash, &tail->hash, sizeof hash) == 0 ? 0 : GS_EWENTBACK;
 }
 
-static int look(struct gs_tail *tail, const struct gs_causal_token *stored) {
-    struct gs_history_pool *pool = gs_gateway_history(tail->gateway);
-    uint64_t generation = gs_history_generation(pool);
+static int look(struct gs_tail *tail, uint64_t generation, const struct gs_causal_token *stored) {
     struct gs_history_reader *reader = tail->reader;
     gs_cached_reader_seek(reader, tail->position + 1);
     int error = reader->methods->begin(reader);
@@ -129,8 +127,9 @@ static int look(struct gs_tail *tail, const struct gs_causal_token *stored) {
 
 int gs_tail_begin_read(struct gs_tail *tail) {
     gs_tail_end_read(tail);
+    const uint64_t generation = gs_history_generation(gs_gateway_history(tail->gateway));
     gs_causal_gate_copy_token(gs_gateway_causal_gate(tail->gateway), &tail->stored);
-    int error = look(tail, &tail->stored);
+    int error = look(tail, generation, &tail->stored);
     if (error != 0 && error != GS_EWENTBACK) {
         gs_tail_end_read(tail);
     }

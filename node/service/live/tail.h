@@ -21,8 +21,7 @@ struct gs_tail {
     struct gs_event_cursor cursor; /* reads through `past` and `records` */
     struct gs_command *names;      /* the command that owns past.origins */
     struct gs_cursor_log log;
-    /* the gs_history_generation for which `position` is valid; it changes when the store is reopened */
-    uint64_t generation;
+    uint64_t generation; /* the gs_history_generation for which `position` is valid */
     bool begun;
     struct gs_causal_token stored; /* the events that the node had stored before this transaction */
     uint64_t position;             /* the position of the last record that was read */

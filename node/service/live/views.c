@@ -43,30 +43,25 @@ struct gs_hub_views *gs_hub_views_new(void) {
 }
 
 void gs_hub_views_clear(struct gs_hub_views *views) {
-    for (int i = 0; i < SLOTS; i++) {
+    for (int i = 0; views != NULL && i < SLOTS; i++) {
         gs_view_release(views->current[i].view);
         gs_view_release(views->earlier[i].view);
         gs_view_release(views->readers[i].view);
         gs_buffer_close(&views->texts[i].text);
     }
-    *views = (struct gs_hub_views){0};
-}
-
-void gs_hub_views_free(struct gs_hub_views *views) {
     if (views != NULL) {
-        gs_hub_views_clear(views);
-        free(views);
+        *views = (struct gs_hub_views){0};
     }
 }
 
 /* After an erasure, no cached view or text is used again. The views stay allocated, because callers borrow them. */
 static void expire_erased(struct gs_hub *hub) {
     uint64_t generation = gs_erased_generation(gs_gateway_erased(hub->tail.gateway));
-    for (int i = 0; hub->views->erased != generation && i < SLOTS; i++) {
-        hub->views->current[i].key = hub->views->earlier[i].key = 0;
-        hub->views->texts[i].kind = 0;
+    for (int i = 0; hub->caches.views->erased != generation && i < SLOTS; i++) {
+        hub->caches.views->current[i].key = hub->caches.views->earlier[i].key = 0;
+        hub->caches.views->texts[i].kind = 0;
     }
-    hub->views->erased = generation;
+    hub->caches.views->erased = generation;
 }
 
 static uint64_t key_of(const struct gs_change_ask *ask, uint64_t version) {
@@ -104,7 +99,7 @@ static void limit_large_views(struct view_slot slots[SLOTS]) {
 int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uint64_t newest,
                         const struct gs_view **ret_view) {
     expire_erased(hub);
-    struct view_slot *slot = slot_of(hub->views->current, key_of(ask, 0));
+    struct view_slot *slot = slot_of(hub->caches.views->current, key_of(ask, 0));
     /* A view from this iteration includes all changes reported so far. If it is too old, the log is ahead of the
      * core. */
     bool usable = slot->view != NULL &&
@@ -118,7 +113,7 @@ int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uin
             return error == GS_ENOMEM ? error : GS_EBUSY;
         }
         if (view->json.length >= GS_VIEW_LARGE) {
-            limit_large_views(hub->views->current);
+            limit_large_views(hub->caches.views->current);
         }
         gs_view_release(slot->view);
         slot->view = view;
@@ -174,7 +169,7 @@ static struct gs_view *read_readers(struct gs_hub *hub, uint64_t hash, const str
 /* A cached view can only admit: the player may have become a reader since it was taken. */
 int gs_hub_check_reader(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct gs_slice id,
                         const struct gs_player_names *player) {
-    struct view_slot *slot = slot_of(hub->views->readers, hash);
+    struct view_slot *slot = slot_of(hub->caches.views->readers, hash);
     if (slot->view != NULL && slot->iteration == hub->iterations && gs_readers_include(slot->view->readers, player)) {
         return 0;
     }
@@ -195,8 +190,8 @@ int gs_hub_check_reader(struct gs_hub *hub, uint64_t hash, struct gs_slice type,
 
 void gs_hub_invalidate_readers(struct gs_hub *hub) {
     for (int i = 0; i < SLOTS; i++) {
-        gs_view_release(hub->views->readers[i].view);
-        hub->views->readers[i].view = NULL;
+        gs_view_release(hub->caches.views->readers[i].view);
+        hub->caches.views->readers[i].view = NULL;
     }
 }
 
@@ -256,24 +251,24 @@ static struct gs_view *rebuild_if_small(struct gs_hub *hub, const struct gs_chan
     if (is_small) {
         (void)rebuild(hub, ask, &view, &cost);
     }
-    hub->views->budget -= REBUILD_COST + cost;
+    hub->caches.views->budget -= REBUILD_COST + cost;
     return view;
 }
 
 int gs_hub_last_readable_view(struct gs_hub *hub, const struct gs_change_ask *ask, const struct gs_view **ret_view) {
     expire_erased(hub);
-    struct view_slot *slot = slot_of(hub->views->earlier, ask->hash + ask->to);
+    struct view_slot *slot = slot_of(hub->caches.views->earlier, ask->hash + ask->to);
     if (slot->view == NULL || hub->iterations - slot->iteration >= FRESH_ITERATIONS) {
         const uint64_t begin_ms = gs_mono_ms();
         int64_t cost = 0;
-        if (begin_ms < hub->views->pause_end_ms) {
+        if (begin_ms < hub->caches.views->pause_end_ms) {
             return GS_EBUSY;
         }
         gs_view_release(slot->view);
         slot->view = NULL;
         slot->iteration = hub->iterations;
         const int error = rebuild(hub, ask, &slot->view, &cost);
-        hub->views->pause_end_ms = begin_ms + (2 * (gs_mono_ms() - begin_ms));
+        hub->caches.views->pause_end_ms = begin_ms + (2 * (gs_mono_ms() - begin_ms));
         if (error != 0) {
             return error == GS_EGONE || error == GS_ECORRUPT || error == GS_EERASED ? GS_EACCESS : GS_EBUSY;
         }
@@ -284,10 +279,10 @@ int gs_hub_last_readable_view(struct gs_hub *hub, const struct gs_change_ask *as
 
 const struct gs_view *gs_hub_earlier_view(struct gs_hub *hub, const struct gs_change_ask *ask) {
     expire_erased(hub);
-    struct view_slot *slot = slot_of(hub->views->earlier, ask->hash + ask->to);
+    struct view_slot *slot = slot_of(hub->caches.views->earlier, ask->hash + ask->to);
     if (slot->view == NULL || slot->iteration != hub->iterations) { /* an erasure changes the past */
         gs_view_release(slot->view);
-        slot->view = has_budget(hub->views) ? rebuild_if_small(hub, ask) : NULL;
+        slot->view = has_budget(hub->caches.views) ? rebuild_if_small(hub, ask) : NULL;
         slot->iteration = hub->iterations;
     }
     return slot->view;
@@ -305,7 +300,7 @@ static bool may_have_other_listeners(const struct gs_hub *hub, const struct gs_c
 int gs_hub_change_text(struct gs_hub *hub, const struct gs_change_ask *ask, struct gs_buffer *out, bool *ret_wanted) {
     expire_erased(hub);
     uint64_t key = key_of(ask, ask->to);
-    struct text_slot *slot = &hub->views->texts[key % SLOTS];
+    struct text_slot *slot = &hub->caches.views->texts[key % SLOTS];
     int kind = ask->ops ? 1 : 2;
     kind = ask->view != NULL ? 3 : kind;
     bool shared = ask->query->field_count == 0 && !ask->query->resumed && ask->to != ask->from;

@@ -7,8 +7,8 @@
 #include "node/service/live/hub.h"
 
 struct gs_hub_views *gs_hub_views_new(void); /* NULL when out of memory */
+/* Empties the cache, which the caller can then free. NULL is allowed. */
 void gs_hub_views_clear(struct gs_hub_views *views);
-void gs_hub_views_free(struct gs_hub_views *views);
 
 /* Gets the aggregate's current view (its rendered state), which is borrowed until the next call. Its version must be
  * above `ask->from` and at most `newest`, unless the aggregate is volatile or `newest` is 0, which denotes a change

@@ -15,6 +15,7 @@ struct gs_backtest_job {
     struct gs_arena arena;
     struct gs_rules rules;
     struct gs_backtest backtest;
+    uint64_t generation; /* of the log to which the results refer */
 
     char id[GS_BACKTEST_JOB_ID_SIZE];
     uint64_t started_ms; /* Unix time */

@@ -108,6 +108,7 @@ static int read_origins(struct gs_request *request, struct gs_backtest_job *job,
         }
     }
     if (error == 0) {
+        job->generation = look.past.reader->generation;
         backtest->pool = look.pool;
         backtest->shard = look.past.shard;
         backtest->origin_count = look.past.origin_count;
@@ -317,7 +318,7 @@ static int respond(struct gs_request *request, bool cancels, struct gs_response 
     }
     struct gs_backtest_job *job = gs_backtest_jobs_find(request->service->backtests, request->target.segments[2]);
     *watch = (struct watch){.job = job, .started = true};
-    if (job == NULL) {
+    if (job == NULL || gs_history_went_back(job->backtest.pool, job->generation)) {
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, "checkId",
                               "the backtest does not exist, or is no longer retained");
     }

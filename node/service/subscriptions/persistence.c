@@ -140,12 +140,12 @@ int gs_queue_load(struct gs_queue *queue) {
         return error;
     }
     gs_queue_unload(queue);
+    queue->generation = generation;
     error = error == 0 ? gs_queue_begin_read(queue) : error; /* the log now has all events that the view names */
     error = error != 0 ? error : find_stored(queue, state, &stored) ? take_over(queue, state, &stored) : GS_ENOTFOUND;
     gs_buffer_close(&document);
     queue->loaded = error == 0;
     queue->loaded_hash = hash;
-    queue->generation = generation;
     queue->stored_position = queue->reach.position;
     if (error != 0) {
         gs_queue_unload(queue);

@@ -62,11 +62,14 @@ static int begin_read(struct gs_queue *queue,
     if (error != 0 || pool == NULL) {
         return error != 0 ? error : GS_EUNSUPPORTED;
     }
-    queue->read_generation = gs_history_generation(pool);
     error = borrow(pool, &queue->past.reader);
     if (error != 0) {
         queue->past.reader = NULL;
         return error;
+    }
+    if (queue->past.reader->generation != queue->generation) {
+        gs_queue_end_read(queue);
+        return GS_ESTORE; /* the loaded positions may belong to another log */
     }
     gs_history_use_feed(pool, queue->past.reader);
     return queue->past.reader->methods->extent(queue->past.reader, &queue->last, &queue->indexed);
@@ -97,7 +100,7 @@ void gs_queue_end_read(struct gs_queue *queue) {
 }
 
 static int open_cursor(struct gs_queue *queue) {
-    queue->cache = queue->cache != NULL ? queue->cache : gs_shelf_take(queue->shelf, queue->read_generation);
+    queue->cache = queue->cache != NULL ? queue->cache : gs_shelf_take(queue->shelf);
     queue->cursor.past = &queue->past;
     queue->cursor.cache = queue->cache != NULL ? &queue->cache->records : NULL;
     return queue->cache != NULL ? 0 : GS_ENOMEM;

@@ -46,8 +46,7 @@ struct gs_queue {
     /* the key for hashing aggregate names, so that clients cannot choose colliding ids whose events delay each other */
     uint8_t secret[GS_QUEUE_SECRET_SIZE];
     bool loaded;
-    /* the gs_history_generation for which the log positions are valid; it changes when the store is reopened */
-    uint64_t generation;
+    uint64_t generation; /* gs_history_generation before it was loaded */
     /* false if the subscription was loaded from another region's data, and this region has not stored its own yet */
     bool ours;
     bool written;         /* this process has stored the subscription since it loaded it */
@@ -76,7 +75,6 @@ struct gs_queue {
     struct gs_event_cursor cursor;
     struct gs_command *names;
     struct gs_cursor_log log; /* identifies this region's log in cursors; its id stays valid after the transaction */
-    uint64_t read_generation; /* gs_history_generation just before the read transaction began */
     uint64_t indexed, last;
 };
 

@@ -194,16 +194,36 @@ static bool count_on(struct gs_queues *queues, struct gs_slice name) {
     return more;
 }
 
+/* Frees the subscriptions that were last loaded before `generation`. */
+static void free_outdated(struct gs_queues *queues, uint64_t generation) {
+    pthread_mutex_lock(&queues->lock);
+    for (struct gs_queue **link = &queues->list; *link != NULL;) {
+        struct gs_queue *queue = *link;
+        if (queue->users == 0 && queue->generation < generation) {
+            *link = queue->next;
+            gs_queue_free(queue);
+        } else {
+            link = &queue->next;
+        }
+    }
+    pthread_mutex_unlock(&queues->lock);
+}
+
 /* Updates the lags of this region's subscriptions for /metrics. */
 static void update_lags(struct gs_queues *queues) {
     struct gs_buffer names = {0};
     struct gs_queue_counts count = {0};
+    struct gs_history_pool *pool = gs_gateway_history(queues->gateway);
+    const uint64_t generation = pool != NULL ? gs_history_generation(pool) : 0;
     int error = gs_queues_names(queues, &names, &count);
     const char *name = (const char *)names.bytes;
     for (uint32_t i = 0; i < count.all && error == 0 && !atomic_load(&queues->ended); i++, name += strlen(name) + 1) {
         uint32_t counts = 0;
         while (count_on(queues, gs_slice_make(name, strlen(name))) && ++counts < COUNTS_MAX) {
         }
+    }
+    if (error == 0) {
+        free_outdated(queues, generation);
     }
     gs_buffer_close(&names);
     gs_shelf_return(&queues->shelf, NULL);

@@ -13,16 +13,15 @@ static void discard(struct gs_shelved *cache) {
     }
 }
 
-struct gs_shelved *gs_shelf_take(struct gs_shelf *shelf, uint64_t generation) {
+struct gs_shelved *gs_shelf_take(struct gs_shelf *shelf) {
     struct gs_shelved *cache = atomic_exchange(&shelf->cache, NULL);
     uint64_t now_ms = gs_mono_ms();
-    if (cache != NULL && cache->generation == generation && now_ms < cache->made_ms + AGE_MAX_MS) {
+    if (cache != NULL && now_ms < cache->made_ms + AGE_MAX_MS) {
         return cache;
     }
     discard(cache);
     cache = calloc(1, sizeof *cache);
     if (cache != NULL) {
-        cache->generation = generation;
         cache->made_ms = now_ms;
     }
     return cache;

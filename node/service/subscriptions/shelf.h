@@ -12,8 +12,6 @@
 
 struct gs_shelved {
     struct gs_past_records records;
-    /* the gs_history_generation at which the records were read; it changes when the store is reopened */
-    uint64_t generation;
     uint64_t made_ms; /* when the cache was created, in monotonic time */
 };
 
@@ -22,10 +20,9 @@ struct gs_shelf {
     _Atomic(struct gs_shelved *) cache;
 };
 
-/* Takes the shared cache of log records. Creates an empty one if the shared cache is in use, is too old, or was filled
- * at another `generation` of the store. The caller owns the result until gs_shelf_return. Returns NULL when out of
- * memory. */
-struct gs_shelved *gs_shelf_take(struct gs_shelf *shelf, uint64_t generation);
+/* Takes the shared cache of log records. Creates an empty one if the shared cache is in use or too old. The caller
+ * owns the result until gs_shelf_return. Returns NULL when out of memory. */
+struct gs_shelved *gs_shelf_take(struct gs_shelf *shelf);
 /* Makes `cache` the shared cache of log records, takes ownership of it, and frees the previous one. With NULL, it only
  * frees the previous one. */
 void gs_shelf_return(struct gs_shelf *shelf, struct gs_shelved *cache);

@@ -94,6 +94,7 @@ static void test_a_reader_gets_only_the_records_of_its_transaction(void **state)
     append(fixture, 10);
     assert_int_equal(read_record(reader, 5), GS_ENOTFOUND);
     gs_commit_feed_reset(&feed);
+    gs_history_raise_generation(pool, true);
     hold(fixture, 0, 2);
     gs_commit_feed_stored(&feed);
     assert_true(has(2) && !has(3));
