@@ -634,7 +634,7 @@ static void test_a_lost_vote_is_not_cast_again(void **state) {
     assert_true(needs_force(world, VOTER));
 }
 
-/* The hold waits for the victim's last lease, which the heir has granted later than the voter. */
+/* The hold waits for the victim's lease, because the heir has restarted. */
 static void test_the_vote_of_a_replaced_incarnation_does_not_count(void **state) {
     struct sim_world *world = *state;
     const gs_public_key *victim = &world->nodes[VICTIM].keys.public_key;

@@ -3,6 +3,7 @@
 #include "node/core/check.h"
 #include "node/core/closing/failure.h"
 #include "node/core/closing/lease.h"
+#include "node/core/closing/private.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/peers/forms.h"
 #include "node/core/receive/held.h"
@@ -436,6 +437,53 @@ static void test_a_node_does_not_vote_within_the_period_after_its_start(void **s
     assert_true(gs_suspension_excludes(cluster->fixture.core, &cluster->suspended));
 }
 
+/* This node proposes, and both other authors vote. Returns whether it then holds the suspension. */
+static bool holds_after_votes(struct cluster *cluster, bool is_voter_replaced) {
+    struct core_fixture *fixture = &cluster->fixture;
+    struct gs_command *command = gs_command_new(GS_COMMAND_SUSPEND);
+    const char *region = gs_trust_find_key(fixture->core->config.trust, &cluster->suspended)->region;
+    const gs_origin self = gs_core_origin(fixture->core);
+    int answered = 0;
+    pass(cluster, TICK_MS);
+    command->request.suspend.region = gs_slice_make(region, strlen(region));
+    command->owner = &answered;
+    core_ask(fixture, command);
+    assert_int_equal(answered, 1);
+    assert_int_equal(command->error, 0);
+    gs_command_free(command);
+    pass(cluster, TICK_MS);
+    for (uint32_t i = VOTER; i >= DRIVER; i--) {
+        struct test_author *author = &fixture->authors[i];
+        struct gs_buffer value = {0};
+        gs_write_array(&value, 4);
+        gs_write_uint(&value, GS_SUSPENSION_VOTES);
+        write_hex(&value, cluster->suspended.bytes, GS_PUBLIC_KEY_SIZE);
+        write_hex(&value, self.bytes, GS_ORIGIN_SIZE);
+        gs_write_uint(&value, fixture->core->closings->suspensions[0].proposed.seq);
+        assert_true(set_member(cluster, i, GS_SUSPENSION_FIELD, &value));
+        if (i == VOTER && is_voter_replaced) {
+            author->incarnation.bytes[GS_INCARNATION_SIZE - 1]++;
+            author->origin = gs_origin_derive(&author->keys.public_key, &author->incarnation);
+            author->next_seq = 1;
+            author->last_hash = (gs_hash){0};
+            memset(cluster->seen[i], 0, sizeof cluster->seen[i]);
+            acknowledge(cluster, i);
+        }
+    }
+    pass(cluster, 2 * TICK_MS);
+    return holds(cluster);
+}
+
+static void test_a_driver_holds_with_all_votes(void **state) {
+    assert_true(holds_after_votes(*state, false));
+}
+
+static void test_a_superseded_vote_ends_the_suspension(void **state) {
+    struct cluster *cluster = *state;
+    assert_false(holds_after_votes(cluster, true));
+    assert_int_equal(gs_suspensions_open_count(cluster->fixture.core), 0);
+}
+
 /* Returns the grant for this node's next request. */
 static struct gs_lease_word await_request(struct cluster *cluster) {
     struct gs_lease_word word = {0};
@@ -715,6 +763,8 @@ int main(void) {
         SUSPENSION(test_a_checkpoint_restores_every_stage),
         SUSPENSION(test_a_region_is_fenced_until_a_third_member_has_the_end),
         SUSPENSION(test_a_third_member_acknowledges_the_end_at_once),
+        SUSPENSION(test_a_driver_holds_with_all_votes),
+        SUSPENSION(test_a_superseded_vote_ends_the_suspension),
         SUSPENSION(test_a_node_does_not_vote_within_the_period_after_its_start),
         SUSPENSION(test_a_notice_expires_only_if_its_sender_responds_without_it),
         SUSPENSION(test_a_failed_region_can_be_suspended_although_it_responds),
