@@ -98,8 +98,9 @@ static bool may_still_move(const struct gs_core *core, const struct gs_origin_st
            gs_closing_may_be_a_rival(core, of) || (of->waiting != NULL && !nobody_has(core, &of->origin, seq));
 }
 
-/* True if the origin of a rotated or retired key has stopped writing, and this node has all of its events that can
- * still arrive. Its process has announced an orderly stop, or is linked and has stored its retirement. */
+/* True if the origin has stopped writing, and this node has all of its events that can still arrive. The process of a
+ * rotated or retired key has announced an orderly stop, or is linked and has stored its retirement. A node that trusts
+ * no other key can receive nothing in any case. */
 static bool has_finished(const struct gs_core *core, const struct gs_origin_state *of) {
     const uint64_t seq = gs_vector_seq(&core->origins.applied, &of->origin);
     const struct gs_member_entry *member = gs_members_find(core, &of->key);
@@ -107,7 +108,7 @@ static bool has_finished(const struct gs_core *core, const struct gs_origin_stat
     const bool has_stopped =
         link != NULL ? gs_closing_has_retirement(core, link, &of->key) && gs_vector_seq(&link->told, &of->origin) <= seq
                      : member != NULL && member->member.head.intent == GS_MEMBER_LEAVING;
-    return has_stopped && !of->forked && nobody_has(core, &of->origin, seq);
+    return (has_stopped || core->config.trust->count == 1) && !of->forked && nobody_has(core, &of->origin, seq);
 }
 
 /* A life that began with a key after ours had taken its place: somebody has a copy of that key. Nothing of it is worth

@@ -10,7 +10,7 @@ import sys
 import tempfile
 import unittest
 
-from support.builders import event, increment
+from support.builders import event, increment, op
 from support.cluster import REGIONS, Cluster, assert_replicated, free_port
 from support.players import put_schema, succeed
 from support.postgres import Postgres
@@ -21,8 +21,9 @@ PROGRAM = sys.argv.pop(1)
 
 class Region(unittest.TestCase):
     def begin(self, url=None, regions=1):
-        """No incarnation is ever closed, so a new one never gets the homes of its predecessor."""
-        self.cluster = self.enterContext(Cluster(PROGRAM, REGIONS[:regions], start=False, GS_CLOSE_AFTER="0"))
+        """The delay of a closing never ends, so a new incarnation with peers gets no homes from its predecessor."""
+        self.cluster = self.enterContext(Cluster(PROGRAM, REGIONS[:regions], start=False,
+                                                 GS_CLOSE_AFTER="86400000"))
         self.node, self.ids = self.cluster[REGIONS[0]], set()
         self.data = pathlib.Path(self.node.directory, "data")
         self.node.extra["DATABASE_URL"] = url
@@ -46,6 +47,7 @@ class Region(unittest.TestCase):
 
     def check_restores(self, save, restore):
         """`save` and `restore` are called while the node is stopped."""
+        self.node.write("shop/potions", op("create", "/stock", type="bounded_counter", initial=10))
         for number, reboots in ((signal.SIGTERM, False), (signal.SIGTERM, True), (signal.SIGKILL, True)):
             before, losses = self.buy(), self.count_losses()
             self.node.stop()
@@ -59,6 +61,8 @@ class Region(unittest.TestCase):
             self.node.start()
             self.assertNotEqual(self.buy(), before)
             self.assertEqual(self.count_losses(), losses + 1)
+            wait_for_progress("the rights of the old incarnation", lambda: self.node.patch(
+                "shop/potions", increment("/stock", -1)).status == 200)
             wait_for_progress("the metric", lambda: self.node.metric("gs_store_went_back_total") == 1)
 
 
