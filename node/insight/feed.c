@@ -131,13 +131,6 @@ void gs_insight_feed_name(struct gs_insight_feed *feed, const gs_origin *origin,
     pthread_mutex_unlock(&feed->queue_lock);
 }
 
-uint32_t gs_insight_feed_names(struct gs_insight_feed *feed) {
-    pthread_mutex_lock(&feed->queue_lock);
-    uint32_t count = feed->name_count;
-    pthread_mutex_unlock(&feed->queue_lock);
-    return count;
-}
-
 static void put(struct gs_insight_feed *feed, struct parcel *parcel) {
     pthread_mutex_lock(&feed->queue_lock);
     *feed->end = parcel;

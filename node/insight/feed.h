@@ -32,10 +32,8 @@ struct gs_insight_feed *gs_insight_feed_new(const char *region, struct gs_shard 
 void gs_insight_feed_free(struct gs_insight_feed *feed);
 
 /* Registers the region name of an origin, ignoring any suffix from '~' on. This function never waits for an analytics
- * query, so the node's event loop can call it. That also holds for gs_insight_feed_names, _start and _stored. */
+ * query, so the node's event loop can call it. That also holds for gs_insight_feed_start and _stored. */
 void gs_insight_feed_name(struct gs_insight_feed *feed, const gs_origin *origin, const char *name);
-/* Returns the number of origins that gs_insight_feed_name has registered. */
-uint32_t gs_insight_feed_names(struct gs_insight_feed *feed);
 /* Reports that the node's core has started, and that the log holds the events in `stored`. Those that the analytics
  * have not counted are read from the log later. If the log lacks a counted event, the analytics begin anew. */
 void gs_insight_feed_start(struct gs_insight_feed *feed, const struct gs_vector *stored, uint64_t now_ms);

@@ -108,6 +108,7 @@ struct gs_node {
     uint64_t snapshot_chunks, snapshots_refused; /* by earlier cores */
     struct gs_core *successor;                   /* owned; the core that begins with a snapshot, or NULL */
     struct gs_vector stored_before;              /* by the previous core, until the next one starts; owned */
+    uint32_t named_origins;                      /* of this core's log, whose names the analytics have */
     struct gs_troubles troubles;
     struct gs_relatives relatives;
     uint64_t log_healed; /* records */

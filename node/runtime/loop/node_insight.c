@@ -31,8 +31,9 @@ void gs_node_tell_insight(struct gs_node *node, const struct gs_core_event *even
         return;
     }
     const struct gs_vector *stored = gs_core_stored(node->core);
-    if (event->type == GS_CORE_START || stored->count > gs_insight_feed_names(feed)) {
+    if (event->type == GS_CORE_START || stored->count > node->named_origins) {
         pass_names(node, feed, stored);
+        node->named_origins = stored->count;
     }
     if (event->type == GS_CORE_START) {
         gs_insight_feed_start(feed, stored, event->now_ms);
