@@ -22,7 +22,7 @@
 enum effect { LIST, FAIL, KILL, LOSE_POWER, LOSE_POWER_PARTLY, LOSE_REQUEST, LOSE_RESPONSE };
 
 struct plan {
-    _Atomic int32_t is_armed, is_reached;
+    _Atomic int32_t is_armed, is_reached, write_backs;
     int32_t effect;
     int32_t error, duration_ms; /* for FAIL */
     int32_t occurrences_left;
@@ -36,6 +36,7 @@ static struct plan *plan;
 static const char *disk;
 static char spare_prefix[PATH_MAX];
 static int site_list;
+static int32_t write_backs_done;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static _Thread_local bool is_inside;
 
@@ -137,6 +138,11 @@ static bool is_still_failing(const char *call) {
 static void enter(void) {
     pthread_mutex_lock(&lock);
     is_inside = true;
+    const int32_t write_backs = plan->write_backs;
+    if (write_backs != write_backs_done) {
+        write_backs_done = write_backs;
+        unsynced_sync_all();
+    }
 }
 
 /* SQLite maps its -shm file into memory, and rebuilds it after a crash. */

@@ -67,8 +67,9 @@ class Point(NamedTuple):
 class Shared(ctypes.Structure):
     """`struct plan` of injection.c."""
 
-    _fields_ = [*((name, ctypes.c_int32) for name in ("is_armed", "is_reached", "effect", "error", "duration_ms",
-                                                      "occurrences_left", "postgres_port", "ignores_syncs")),
+    _fields_ = [*((name, ctypes.c_int32) for name in ("is_armed", "is_reached", "write_backs", "effect", "error",
+                                                      "duration_ms", "occurrences_left", "postgres_port",
+                                                      "ignores_syncs")),
                 ("seed", ctypes.c_uint64), ("reached_ms", ctypes.c_int64), ("site", ctypes.c_char * 512)]
 
 
@@ -102,9 +103,18 @@ class Plan:
     def disarm(self):
         self.shared.is_armed = False
 
+    def write_back(self):
+        """Makes all changes so far durable, as the kernel does after half a minute."""
+        self.shared.write_backs += 1
+
     @property
     def is_reached(self):
         return bool(self.shared.is_reached)
+
+    def may_have_failed(self, file):
+        """Whether a call on that file may have returned an error."""
+        is_affected = self.fault.duration_ms > 0 or file in self.shared.site.decode().split()
+        return self.is_reached and self.fault.effect == FAIL and is_affected
 
     def sites(self):
         """The number of calls at each listed site."""

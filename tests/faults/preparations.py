@@ -18,6 +18,7 @@ from support.releases import BY_VERSION
 from support.standbys import add_process
 from support.timed_node import FAKETIME_SETTINGS
 from support.waits import wait_for_progress
+from watchers import SUBSCRIPTION, SUBSCRIPTION_SETTINGS
 
 BATCH_SIZE = 100
 BATCHES_FOR_OLD_KEYS = 30  # Their keys exceed GS_REQUESTS_IN_MEMORY so far that the oldest are only in files.
@@ -73,6 +74,33 @@ def played(regions):
 def truncated(regions):
     played(regions)
     truncate_log(regions, regions.victim)
+
+
+def watched(regions):
+    """A small game with live streams and a worker's subscription. It has no erasure, which would make the node empty
+    its caches at each recovery."""
+    node = regions.victim
+    use_database(regions)
+    node.extra["STREAM_ADDR"] = f"127.0.0.1:{node.stream_port}"
+    node.launch().wait_serving().insist("PUT", "/schema/" + ledger.TYPE, ledger.SCHEMA)
+    node.insist("PUT", SUBSCRIPTION, SUBSCRIPTION_SETTINGS)
+    regions.ledger.write(node, 2)
+
+
+def write_until_changed(regions, what, observe):
+    before = observe()
+
+    def has_changed():
+        regions.ledger.write(regions.victim, 3, BATCH_SIZE)
+        return observe() != before
+    wait_for_progress(what, has_changed, PATIENCE, 0)
+
+
+def fill_key_file(regions):
+    """Writes until the victim has moved idempotency keys to a new file, and has dropped them from its checkpoint."""
+    write_until_changed(regions, "a new file of keys", lambda: set(Path(regions.victim.data).glob("notes.requests/*")))
+    write_until_changed(regions, "a checkpoint", lambda: regions.server.query(
+        "SELECT position FROM global_state.checkpoints", regions.database))
 
 
 def with_standby(regions):

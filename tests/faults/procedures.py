@@ -3,10 +3,11 @@ from typing import Callable, NamedTuple
 
 import commands
 import preparations
+import replacements
 import serving
 from plan import FAULTS
 
-TURNS = 7
+TURNS = 9
 
 
 class Procedure(NamedTuple):
@@ -36,13 +37,21 @@ ON_BOTH_STORES = {
     "return": Procedure(serving.come_back, preparations.suspended, 3),
     "migration": Procedure(serving.come_back, preparations.merging_with_note_files, 3, needs_directory=True),
 }
+REPLACEMENTS = {
+    "restored-database": Procedure(replacements.restored_database, preparations.watched),
+    "failover": Procedure(replacements.failover, preparations.watched),
+    "foreign-directory": Procedure(replacements.foreign_directory, preparations.watched),
+    "new-machine": Procedure(replacements.new_machine, preparations.watched),
+}
 ON_POSTGRES = {
     **ON_BOTH_STORES,
     "conversion": Procedure(commands.restore, preparations.backed_up_on_sqlite),
     "takeover": Procedure(serving.takeover, preparations.with_standby),
+    **REPLACEMENTS,
 }
 PROCEDURES = {**ON_BOTH_STORES,
               **{"pg-" + name: procedure._replace(uses_postgres=True) for name, procedure in ON_POSTGRES.items()}}
+IN_EVERY_SAMPLE = ["pg-" + name for name in REPLACEMENTS]  # Out of their turn, these run only without a fault.
 
 
 def in_turn(seed):

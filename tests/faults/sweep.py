@@ -1,6 +1,7 @@
 """Fails one storage call at a time during real procedures, and checks the law after each fault (README.md).
 
 Without a PROCEDURE or --all, the seed selects a few procedures. Each first runs without a fault, which lists its sites.
+The procedures that replace a database or a machine also run without a fault when they are not selected.
 """
 import argparse
 import collections
@@ -15,7 +16,7 @@ import traceback
 
 import points
 from plan import FAULTS, Point
-from procedures import PROCEDURES, in_turn
+from procedures import IN_EVERY_SAMPLE, PROCEDURES, in_turn
 from regions import Regions
 from support.postgres import Postgres
 from support.run_seed import SEED
@@ -25,8 +26,8 @@ REASON_MAX = 400
 
 
 class Sweep:
-    def __init__(self, options):
-        self.options, self.server = options, None
+    def __init__(self, options, faultless):
+        self.options, self.faultless, self.server = options, faultless, None
         self.totals = collections.Counter()
 
     def report_failure(self, name, point, regions):
@@ -37,7 +38,8 @@ class Sweep:
         print(f"FAILED: {name}, {point or 'without a fault'}: {reason}")
         traceback.print_exc(file=sys.stdout)
         for node in regions:
-            print(f"--- the log of {os.path.basename(node.directory)}", *node.log().splitlines()[-LOG_LINES:], sep="\n")
+            lines = [line for line in node.log().splitlines() if '"status":503' not in line]  # The sweep polls.
+            print(f"--- the log of {os.path.basename(node.directory)}", *lines[-LOG_LINES:], sep="\n")
         selection = ["--point", str(point)] if point else ["--points", "0"]
         print("again:", shlex.join([python, __file__, os.path.abspath(options.program), regions.library, name,
                                     "--seed", str(options.seed), *selection]))
@@ -84,7 +86,7 @@ class Sweep:
         for name in names:
             if self.options.point:
                 self.attempt(name, regions, put_back, self.options.point)
-            elif self.attempt(name, regions, put_back, None):
+            elif self.attempt(name, regions, put_back, None) and name not in self.faultless:
                 for point in self.select_points(name, regions.plan.sites()):
                     self.attempt(name, regions, put_back, point)
 
@@ -124,7 +126,9 @@ def parse_arguments(arguments):
 def main(arguments):
     options = parse_arguments(arguments)
     names = options.names or (list(PROCEDURES) if options.all else in_turn(options.seed))
-    sweep = Sweep(options)
+    faultless = [] if options.names or options.point else [name for name in IN_EVERY_SAMPLE if name not in names]
+    names = [*names, *faultless]
+    sweep = Sweep(options, faultless)
     sweep.run(names)
     totals = sweep.totals
     print("omitted:", ", ".join(name for name in PROCEDURES if name not in names) or "no procedure")

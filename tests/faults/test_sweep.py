@@ -1,4 +1,5 @@
-"""The sweep notices a disk that ignores syncs and a doubled write, and it does not pass without a reached point.
+"""The sweep notices a disk that ignores syncs, a doubled write, a reused event id and a stale listener. It does not
+pass without a reached point.
 
 usage: test_sweep.py GLOBALSTATE LIBRARY
 """
@@ -9,10 +10,13 @@ import sys
 import unittest
 from unittest import mock
 
+import audience
 import preparations
 import sweep
 from law import check_law
-from procedures import PROCEDURES, TURNS, Procedure, in_turn
+from ledger import BUSIEST
+from procedures import IN_EVERY_SAMPLE, PROCEDURES, TURNS, Procedure, in_turn
+from watchers import EventIds, Listener
 
 ARGUMENTS = [sys.argv.pop(1), sys.argv.pop(1)]
 POWER_LOSS = ["--fault", "power-loss", "--sites", "sync data/globalstate.db-wal", "--all"]
@@ -45,9 +49,39 @@ def retry_with_another_key(regions):
     check_law(regions)
 
 
-def run(procedure, *options):
+def roll_back_the_machine(regions):
+    """The store goes back together with all evidence of that, so the node cannot avoid using an id again."""
+    node = regions.victim
+    put_back = regions.save()
+    node.launch().wait_serving()
+    with audience.Audience(regions) as followers:
+        regions.ledger.buy(node, BUSIEST)
+        followers.check()
+        put_back()
+        regions.ledger.buy(node.launch(), BUSIEST)
+        followers.check_history()
+
+
+def ignore_a_change(regions):
+    node = regions.victim.launch().wait_serving()
+    with audience.Audience(regions) as followers, mock.patch.object(Listener, "show"), \
+            mock.patch.object(audience, "PATIENCE", 0):
+        regions.ledger.buy(node, BUSIEST)
+        followers.check_listeners()
+
+
+def keep_a_lost_write(regions):
+    """The node has not lost the write, so it sends the states of a node that has overlooked the loss."""
+    node = regions.victim.launch().wait_serving()
+    with audience.Audience(regions) as followers:
+        followers.lose([regions.ledger.buy(node, BUSIEST)])
+        regions.ledger.buy(node, BUSIEST)
+        followers.check_listeners()
+
+
+def run(procedure, *options, prepare=begin):
     """Returns the sweep's exit status and output."""
-    with mock.patch.dict(PROCEDURES, small=Procedure(procedure, begin)), \
+    with mock.patch.dict(PROCEDURES, small=Procedure(procedure, prepare)), \
             contextlib.redirect_stdout(io.StringIO()) as output:
         return sweep.main([*ARGUMENTS, "small", *options]), output.getvalue()
 
@@ -66,6 +100,24 @@ class Sweep(unittest.TestCase):
         again = shlex.split(output.partition("\nagain: ")[2].splitlines()[0])
         self.assertEqual((status, again[4:]), (1, ["small", "--seed", "7", "--point", "kill 2 sync a in b < c"]))
 
+    def assert_fails(self, procedure, reason):
+        status, output = run(procedure, "--points", "0", prepare=preparations.watched)
+        self.assertRegex(output, "FAILED: small, without a fault: .*" + reason)
+        self.assertEqual(status, 1)
+
+    def test_a_reused_id_fails(self):
+        self.assert_fails(roll_back_the_machine, "names two events")
+
+    def test_a_stale_listener_fails(self):
+        self.assert_fails(ignore_a_change, "listener 1 has .*, and GET returns")
+        self.assert_fails(keep_a_lost_write, "mixed with later ones")
+
+    def test_a_listener_rejects_a_state_that_lacks_its_event(self):
+        change = {"aggregateId": BUSIEST, "events": [{"eventId": "a-1", "eventType": "k2"}],
+                  "state": {"marks": {"k1": 1}}}
+        with self.assertRaisesRegex(AssertionError, "stale state"):
+            Listener(None, EventIds()).apply("change", change)
+
     def test_a_run_without_a_reached_point_fails(self):
         status, output = run(write_twice, "--point", "kill 1 sync a in b")
         self.assertIn("0 points reached, 1 not reached, 0 failures", output)
@@ -73,6 +125,15 @@ class Sweep(unittest.TestCase):
 
     def test_consecutive_seeds_reach_every_procedure(self):
         self.assertCountEqual([name for seed in range(5, 5 + TURNS) for name in in_turn(seed)], PROCEDURES)
+
+    def test_every_sample_has_the_replacements_and_injects_faults_only_in_their_turn(self):
+        for seed in range(TURNS):
+            with mock.patch.object(sweep.Sweep, "run", autospec=True) as run_names, \
+                    contextlib.redirect_stdout(io.StringIO()):
+                sweep.main([*ARGUMENTS, "--seed", str(seed)])
+            instance, names = run_names.call_args.args
+            self.assertCountEqual(names, {*in_turn(seed), *IN_EVERY_SAMPLE})
+            self.assertCountEqual(set(names) - set(instance.faultless), in_turn(seed))
 
 
 if __name__ == "__main__":

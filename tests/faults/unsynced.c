@@ -93,9 +93,7 @@ void unsynced_add_rename(const char *from, const char *to, const char *spare_pre
     free(directory);
 }
 
-void unsynced_sync(const char *path) {
-    struct stat status;
-    struct file *file = stat(path, &status) == 0 ? find_file(status.st_ino) : NULL;
+static void make_durable(struct file *file) {
     while (file != NULL && file->newest != NULL) {
         struct change *change = file->newest;
         file->newest = change->older;
@@ -103,6 +101,17 @@ void unsynced_sync(const char *path) {
         free(change->to);
         free(change->spare);
         free(change);
+    }
+}
+
+void unsynced_sync(const char *path) {
+    struct stat status;
+    make_durable(stat(path, &status) == 0 ? find_file(status.st_ino) : NULL);
+}
+
+void unsynced_sync_all(void) {
+    for (struct file *file = files; file != NULL; file = file->next) {
+        make_durable(file);
     }
 }
 

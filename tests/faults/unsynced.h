@@ -17,6 +17,9 @@ void unsynced_add_rename(const char *from, const char *to, const char *spare_pre
 /* Makes the changes of a file or a directory durable. */
 void unsynced_sync(const char *path);
 
+/* Makes all changes durable. */
+void unsynced_sync_all(void);
+
 /* Undoes the changes, newest first, of each file and directory for which `is_lost` returns true. */
 void unsynced_undo(bool (*is_lost)(const char *path));
 
