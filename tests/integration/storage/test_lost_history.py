@@ -24,7 +24,7 @@ from support.players import put_schema, receive_until, succeed
 from support.postgres import Postgres
 from support.suspensions import wait_returned
 from support.waits import wait_for, wait_for_progress
-from support.websocket import WebSocket
+from support.websocket import Closed, WebSocket
 
 PROGRAM = sys.argv.pop(1)
 LOST, KEPT = "zzlost", "kept"
@@ -184,11 +184,16 @@ class Case(unittest.TestCase):
 
     def check_reset(self, socket: WebSocket) -> None:
         receive_until(socket, ['"reset"'])
-        self.assertNotIn(LOST, str(socket.receive_snapshots("q")))
+        self.assertNotIn(LOST, str(self.listen().receive_snapshots("q")))
+
+    def check_next_change(self, socket: WebSocket) -> None:
+        """A listener can be reset twice: when the hub finds a shorter log, and when the node has reloaded."""
+        messages = str(receive_until(socket, ['"change"', KEPT])).rpartition("'reset'")[2]
+        self.assertTrue(KEPT + "value" in messages and LOST not in messages, messages)
 
     def check_nothing_is_marked(self) -> None:
         """The node has written the hero's next version."""
-        self.assertEqual(self.socket.receive()["change"]["state"], {"name": KEPT + "value"})
+        self.check_next_change(self.socket)
         self.assertNotIn(LOST, str(self.listen().receive_snapshots("q")))
         events = self.take()
         self.assertTrue(KEPT + "value" in events and LOST not in events, events)
@@ -240,6 +245,23 @@ class Failover(Case):
         self.assertIn("bob", self.get("/events/hero/ada"), "the erasure is lost, so it must not seem to be in effect")
         wait_for("the table has no mark", lambda: KEPT + "value" in (rows := table()) and LOST not in rows)
 
+    def test_a_reused_version_without_erasures(self) -> None:
+        """An erasure, as in the other case, also empties the caches of live queries."""
+        server = self.enterContext(Postgres())
+        cluster = self.enterContext(Cluster(PROGRAM, regions=("eu-west",), DATABASE_URL=server.create("game")))
+        cluster.check_logs = lambda: None  # type: ignore[method-assign]  # a commit may fail
+        node = self.node = cluster["eu-west"]
+        write_hero(node, "first")
+        socket = self.listen()
+        socket.receive_snapshots("q")
+        with lost_in_a_failover(node, server):
+            write_hero(node, LOST)
+            receive_until(socket, [VALUE])
+        wait_for("the node accepts writes", lambda: node.patch("mine/m", increment("/n")).status == 200, 90)
+        self.check_reset(socket)
+        write_hero(node, KEPT)
+        self.check_next_change(socket)
+
 
 class Cut(Case):
     def test_nothing_shows_the_writes_that_a_return_has_dropped(self) -> None:
@@ -258,8 +280,11 @@ class Cut(Case):
         wait_for_progress("the suspension", lambda: other.call("POST", f"/peers/{node.region}/suspend").status == 200,
                           60)
         network.heal()
-        self.check_reset(self.socket)
+        with contextlib.suppress(Closed):  # a fenced region may close its streams first
+            receive_until(self.socket, ['"reset"'])
         wait_returned(*cluster)
+        self.socket = self.listen()
+        self.assertNotIn(LOST, str(self.socket.receive_snapshots("q")))
         write_hero(node, KEPT)
         self.check_nothing_is_marked()
 
