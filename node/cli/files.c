@@ -262,6 +262,14 @@ static bool parse_key(const char *text, size_t length, struct gs_key_pair *ret_p
     return is_key;
 }
 
+/* For a path that could not be read: replaces a message that would show a key. */
+static void hide_key(const char *path, int error, struct gs_problem *problem) {
+    const char *start = path + strspn(path, " \t\"'");
+    if (parse_key(start, strcspn(start, " \t\r\n\"'"), NULL)) {
+        gs_problem_set(problem, error, NULL, "the name of the file is itself a key; only GS_KEY takes a key");
+    }
+}
+
 int gs_key_read(const char *text, const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem) {
     struct gs_buffer line = {0};
     const char *source = text != NULL ? "GS_KEY" : path;
@@ -269,8 +277,8 @@ int gs_key_read(const char *text, const char *path, struct gs_key_pair *ret_pair
     if (text != NULL) {
         trim(&line);
         error = error != 0 ? error : end_line(&line);
-    } else if (error != 0 && parse_key(path, strcspn(path, "\r\n"), NULL)) {
-        gs_problem_set(problem, error, NULL, "the name of the key file is itself a key; only GS_KEY takes a key");
+    } else if (error != 0) {
+        hide_key(path, error, problem);
     }
     if (error == 0 && !parse_key((const char *)line.bytes, line.length - 1, ret_pair)) {
         error = gs_problem_set(problem, GS_EINVAL, source, "%s does not contain a key created by `globalstate keygen`",
@@ -308,6 +316,8 @@ int gs_trust_read(const char *text, const char *path, struct gs_trust *ret_trust
             gs_problem_set(problem, error, source, "%s, %s: %s", source, cause.field, cause.detail);
             gs_text_explain(contents(&lines), problem);
         }
+    } else if (text == NULL) {
+        hide_key(path, error, problem);
     }
     gs_buffer_close(&lines);
     return error;

@@ -158,15 +158,17 @@ static void test_the_record_of_an_earlier_incarnation_shows_no_loss(void **state
 /* The node has written to another database meanwhile, in which it began a later incarnation. */
 static void test_a_return_to_an_intact_database(void **state) {
     (void)state;
-    for (int was_copy = 0; was_copy < 2; was_copy++) {
+    enum { UNRELATED, COPY, UNRELATED_AND_RESTARTED, CASES };
+    for (int kind = 0; kind < CASES; kind++) {
         struct scene *scene = open_scene(0);
         struct gs_numbered *other = &scene->numbered[AHEAD];
         other->incarnation = gs_incarnation_make(CORE_NOW_MS + 500, (const uint8_t[6]){0});
-        other->first = was_copy ? other->first : other->incarnation;
+        other->first = kind == COPY ? other->first : other->incarnation;
         set_records(scene, AHEAD, AHEAD);
-        set_witness(scene, GS_STORE_WITNESS_VALID, THIS_DIRECTORY);
+        set_witness(scene, kind == UNRELATED_AND_RESTARTED ? GS_STORE_WITNESS_RESTARTED : GS_STORE_WITNESS_VALID,
+                    THIS_DIRECTORY);
         core_restart(&scene->fixture);
-        assert_int_equal(continues(scene), !was_copy);
+        assert_int_equal(continues(scene), kind == UNRELATED);
         assert_false(core_stats(&scene->fixture).store_went_back);
         close_scene(scene);
     }

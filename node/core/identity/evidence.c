@@ -63,11 +63,11 @@ enum gs_verdict gs_evidence_weigh(const struct gs_core *core) {
     const bool database_vouches = names_self && witness->state == GS_STORE_WITNESS_VALID;
     const bool machine_vouches = core->config.has_numbered && gs_numbered_vouches(core, &core->config.numbered);
     const gs_incarnation *lost = gs_evidence_find_loss(core);
-    if (lost != NULL && (!database_vouches || compare_with_self(core, lost) == 0)) {
-        return GS_VERDICT_WENT_BACK;
+    if (lost != NULL && has_served_unrelated_log(core, lost)) {
+        return database_vouches ? GS_VERDICT_ASK_ALL : GS_VERDICT_UNPROVEN;
     }
-    if (lost != NULL) { /* the database is intact, but a copy of it may have continued the incarnation meanwhile */
-        return has_served_unrelated_log(core, lost) ? GS_VERDICT_ASK_ALL : GS_VERDICT_UNPROVEN;
+    if (lost != NULL) { /* an intact database has lost nothing, but a copy of it may have continued the incarnation */
+        return database_vouches && compare_with_self(core, lost) != 0 ? GS_VERDICT_UNPROVEN : GS_VERDICT_WENT_BACK;
     }
     if (has_witness && witness->directory == 0) { /* any standby may have continued the incarnation */
         return database_vouches || machine_vouches                          ? GS_VERDICT_COMPLETE

@@ -402,8 +402,9 @@ static int read_flags(int argc, char **argv, const char *values[SETTING_COUNT], 
         }
         const int found = strncmp(argv[i], "--", 2) == 0 ? find_flag(argv[i] + 2) : -1;
         if (found < 0) {
-            return gs_problem_set(problem, GS_EINVAL, argv[i],
-                                  "unknown flag; `globalstate serve --help` lists the flags");
+            char name[64]; /* without a value, which may be a secret */
+            (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(argv[i], "=") + 1, argv[i]);
+            return gs_problem_set(problem, GS_EINVAL, name, "unknown flag; `globalstate serve --help` lists the flags");
         }
         if (++i == argc) {
             return gs_problem_set(problem, GS_EINVAL, argv[i - 1], "the flag needs a value");

@@ -97,7 +97,8 @@ static struct gs_fitness compare(const char *own, const char *active) {
     static const char settings[] = "restart this process with the settings and key of the last active process; if the "
                                    "change is intended, stop all processes and empty global_state.active_profile";
     static const char key[] = "restart this process with the region's current key and trust file";
-    static const char trust[] = "give all processes of the region the same trust file, and send them SIGHUP";
+    static const char trust[] = "give all processes of the region the same trust file and send them SIGHUP, or "
+                                "restart them with the same GS_TRUST";
     char value[VALUE_SIZE];
     if (lacks_line(own, active, "cluster", value)) {
         return unfit(GS_LEASE_UNFIT, "the database belongs to another GS_CLUSTER", "", settings);

@@ -127,6 +127,7 @@ static const char *why_reload(const struct gs_node *node) {
            : gs_recovery_has(state, GS_MARK_SET_ASIDE)
                ? "the other regions no longer retain the events that this region is missing"
            : gs_recovery_has(state, GS_MARK_INSTALLED) ? "a snapshot was installed"
+           : node->config.core.lost.seq > 0            ? "the store went back"
            : node->core == NULL                        ? "the log was repaired"
            : gs_core_requests_reload(node->core)       ? "this region's incarnation has ended during a write"
                                                        : "a commit failed";

@@ -58,6 +58,7 @@ void gs_node_record_evidence(struct gs_node *node, bool is_stored, bool has_comm
 }
 
 void gs_node_report_loss(struct gs_node *node) {
+    gs_last_write_sync(node->last_write); /* it may be the only record of the lost events */
     node->store_went_back++;
     gs_log(GS_LOG_ERROR, "store_went_back",
            "THE STORE WENT BACK: it has lost acknowledged writes (after a failover to a lagging standby, or a "

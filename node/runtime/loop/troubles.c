@@ -357,14 +357,18 @@ static void log_changes(const struct gs_troubles *before, const bool *reported, 
 }
 
 static void log_incarnation(struct gs_node *node, const struct gs_node_status *status) {
-    if (status->core.incarnations > node->troubles.incarnations) {
+    if (status->core.incarnations == 0) {
+        return;
+    }
+    const gs_origin origin = gs_core_origin(node->core);
+    if (!gs_origin_equal(&origin, &node->troubles.origin)) {
         bool empty = gs_core_stored(node->core)->count == 0;
         gs_log(GS_LOG_INFO, "new_life", "%s",
                empty ? "this region starts with an empty disk, as a new incarnation"
                      : "this region continues as a new incarnation: its disk was out of date or came from another "
-                       "machine, the cluster was split, or not every region could be reached");
+                       "machine, its key was rotated, the cluster was split, or not every region could be reached");
     }
-    node->troubles.incarnations = status->core.incarnations;
+    node->troubles.origin = origin;
 }
 
 void gs_troubles_look(struct gs_node *node, struct gs_node_status *status) {

@@ -15,9 +15,9 @@ struct gs_troubles {
     struct gs_trouble seen[GS_TROUBLES_MAX]; /* the conditions at the last poll; since_ms is when each began */
     bool reported[GS_TROUBLES_MAX]; /* the condition has outlasted its grace period, so it is shown and was logged */
     uint32_t count;
-    bool joined;           /* the log was not empty at startup, or the peers' events have arrived since */
-    struct gs_vector aim;  /* the version vector that an empty region must reach; owned */
-    uint64_t incarnations; /* the core's count of incarnations at the last poll */
+    bool joined;          /* the log was not empty at startup, or the peers' events have arrived since */
+    struct gs_vector aim; /* the version vector that an empty region must reach; owned */
+    gs_origin origin;     /* the new incarnation that was logged last */
 };
 
 void gs_troubles_close(struct gs_troubles *troubles);

@@ -76,7 +76,14 @@ struct gs_last_write_file *gs_last_write_open(const char *data_directory, const 
     return file;
 }
 
+void gs_last_write_sync(const struct gs_last_write_file *file) {
+    if (file != NULL && file->descriptor >= 0) {
+        (void)fdatasync(file->descriptor);
+    }
+}
+
 void gs_last_write_free(struct gs_last_write_file *file) {
+    gs_last_write_sync(file);
     if (file != NULL && file->descriptor >= 0) {
         (void)close(file->descriptor);
     }

@@ -1,8 +1,8 @@
 /* Records the node's last stored batch (gs_last_write in node/core/identity/numbered.h) in the file `last-write` of the
  * data directory. The file survives a reboot, and thereby shows that a store was restored in the meantime.
  *
- * A batch is recorded after its commit and before its acknowledgment, so the file is never ahead of an intact log. It
- * is not synced, and can lag behind after a power loss. No failure of the file affects the node. */
+ * A batch is recorded after its commit and before its acknowledgment, so the file is never ahead of an intact log.
+ * Batches are not synced, so the file can lag behind after a power loss. No failure of the file affects the node. */
 #ifndef GS_NODE_RUNTIME_RECOVERY_LAST_WRITE_H
 #define GS_NODE_RUNTIME_RECOVERY_LAST_WRITE_H
 
@@ -18,6 +18,8 @@ void gs_last_write_free(struct gs_last_write_file *file);
 
 /* Returns the record. Call it only while no commit is in progress. */
 struct gs_last_write gs_last_write_read(const struct gs_last_write_file *file);
+/* Makes the record survive a power loss, as gs_last_write_free also does. Blocks. */
+void gs_last_write_sync(const struct gs_last_write_file *file);
 /* Returns only the id of the directory, at any time. */
 uint64_t gs_last_write_directory(const struct gs_last_write_file *file);
 /* Call it before the store's thread gets a commit, and after the previous one has completed. The commit ends with the

@@ -29,6 +29,7 @@ static int send_commit(struct gs_postgres *postgres) {
         gs_pg_add_bytes(&parameters, row.record.bytes, row.record.length);
         gs_pg_add_number(&parameters, postgres->epoch);
         gs_pg_add_number(&parameters, (uint64_t)postgres->backend_pid);
+        gs_pg_add_number(&parameters, postgres->lease_xmin);
         error = gs_pg_link_send(link, "append", &parameters);
     }
     GS_FAILPOINT_IF(postgres->chain.link_count > 0, "commit.before");

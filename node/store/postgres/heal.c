@@ -72,6 +72,7 @@ static int put(struct gs_postgres *postgres, uint64_t position, struct gs_slice 
     gs_pg_add_bytes(&parameters, row.record.bytes, row.record.length);
     gs_pg_add_number(&parameters, postgres->epoch);
     gs_pg_add_number(&parameters, (uint64_t)postgres->backend_pid);
+    gs_pg_add_number(&parameters, postgres->lease_xmin);
     return run(postgres, "append", &parameters, true);
 }
 

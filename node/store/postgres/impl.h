@@ -47,10 +47,11 @@ struct gs_pg_checkpoint {
 struct gs_postgres {
     struct gs_store base;
     struct gs_pg_link link;
-    char *url;       /* owned */
-    uint64_t epoch;  /* of our lease; 0 before the first */
-    int backend_pid; /* of the session that holds it */
-    char name[32];   /* of our sessions, for the server; no other store has it */
+    char *url;           /* owned */
+    uint64_t epoch;      /* of our lease; 0 before the first */
+    int backend_pid;     /* of the session that holds it */
+    uint64_t lease_xmin; /* of the lease's row; a dump that is loaded under the running session changes it */
+    char name[32];       /* of our sessions, for the server; no other store has it */
     /* The writer's account of the log: what it acknowledged. */
     struct gs_chain chain;
     uint64_t next_position;

@@ -6,6 +6,7 @@
 #include "node/store/postgres/impl.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -127,7 +128,8 @@ int gs_pg_lease_raise(struct gs_postgres *postgres) {
     PGresult *result = NULL;
     gs_pg_name_process(name);
     (void)snprintf(sql, sizeof sql,
-                   "UPDATE lease SET epoch = epoch + 1, holder = '%s', since = now() RETURNING epoch, pg_backend_pid()",
+                   "UPDATE lease SET epoch = epoch + 1, holder = '%s', since = now() "
+                   "RETURNING epoch, pg_backend_pid(), xmin",
                    name);
     int error = gs_pg_link_query(&postgres->link, sql, &result);
     if (error != 0) {
@@ -137,6 +139,7 @@ int gs_pg_lease_raise(struct gs_postgres *postgres) {
     if (PQntuples(result) == 1 && sscanf(PQgetvalue(result, 0, 0), "%llu", &epoch) == 1 &&
         sscanf(PQgetvalue(result, 0, 1), "%d", &postgres->backend_pid) == 1) {
         postgres->epoch = epoch;
+        postgres->lease_xmin = strtoull(PQgetvalue(result, 0, 2), NULL, 10);
     } else {
         (void)snprintf(postgres->link.trouble, sizeof postgres->link.trouble,
                        "the table global_state.lease is damaged");

@@ -30,7 +30,7 @@ static const struct {
     {"append",
      "INSERT INTO delta_log (position, origin, first_seq, last_seq, checksum, record, epoch) "
      "SELECT $1::bigint, $2::bytea, $3::bigint, $4::bigint, $5::bytea, $6::bytea, epoch FROM lease "
-     "WHERE epoch = $7::bigint AND pg_backend_pid() = $8::bigint",
+     "WHERE epoch = $7::bigint AND pg_backend_pid() = $8::bigint AND xmin::text::bigint = $9::bigint",
      GS_PG_WRITER},
     {"put_note",
      "INSERT INTO notes (name, checksum, bytes) SELECT $2::text, $3::bytea, $4::bytea FROM lease WHERE epoch = "

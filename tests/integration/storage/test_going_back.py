@@ -230,6 +230,25 @@ class OnPostgres(Region):
         self.assertNotEqual(self.buy("receipt"), origin)
         self.assertEqual(self.node.state("player/ada"), {"gold": 2})
 
+    def test_a_dump_that_is_loaded_under_a_running_node(self):
+        dump = pathlib.Path(self.server.directory, "dump")
+        self.begin(self.url)
+        for losses, is_idle in enumerate((True, False), 1):
+            origin, gold = self.buy(), self.node.state("player/ada")["gold"]
+            self.server.run("pg_dump", "-Fc", "-f", dump, self.url)
+            self.buy()
+            wait_for_progress("the history", lambda: self.node.call("GET", "/events/player/ada").status == 200)
+            self.server.run("pg_restore", "--clean", "-1", "-d", self.url, dump)
+            if not is_idle:
+                self.node.patch("player/bob", increment("/gold"))  # it may come before or after the probe
+            wait_for_progress("the lost write is gone", lambda gold=gold: self.node.call(
+                "GET", "/state/player/ada").json.get("state") == {"gold": gold})
+            self.assertNotEqual(self.buy(), origin)
+            self.assertEqual(self.count_losses(), losses)
+        self.node.stop()
+        self.node.start()
+        self.assertEqual(self.node.state("player/ada"), {"gold": 4})
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

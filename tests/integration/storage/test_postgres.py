@@ -304,7 +304,6 @@ class OnPostgres(unittest.TestCase):
                 self.check(cluster, writers)
                 wait_for("the metric", lambda: b"\ngs_store_went_back_total 1\n" in node.call("GET", "/metrics").body)
                 self.assertIn("eu-west~", " ".join(node.status()["vector"]))
-                cluster.check_logs = lambda: None  # it says that a commit failed: so it did
         finally:
             primary.close()
             standby.close()
