@@ -300,8 +300,7 @@ static int begin_anew(struct gs_core *core, enum gs_verdict verdict) {
     if (lacking != NULL) {
         gs_start_note_incarnation(core, lacking);
     }
-    core->stats.store_went_back = verdict == GS_VERDICT_WENT_BACK && !lost && !is_ending(core) &&
-                                  !core->start->is_restored && !gs_import_has_work(core);
+    core->stats.store_went_back = verdict == GS_VERDICT_WENT_BACK && !lost;
     core->start->asks_reachable = false;
     core->origins.self = NULL;
     core->mode.waiting_for_peers = lost;

@@ -20,15 +20,29 @@ static bool lacks_batch(const struct gs_core *core, const gs_incarnation *incarn
            (last == NULL || last->seq < seq || (last->seq == seq && memcmp(&last->hash, hash, sizeof *hash) != 0));
 }
 
+static bool is_noted(const struct gs_core *core, const gs_incarnation *incarnation) {
+    return core->incarnation->has_noted && memcmp(&core->incarnation->noted, incarnation, sizeof *incarnation) == 0;
+}
+
 const gs_incarnation *gs_evidence_find_loss(const struct gs_core *core) {
     const struct gs_numbered *numbered = &core->config.numbered;
     const struct gs_last_write *last = &core->config.last_write;
     if (lacks_batch(core, &last->incarnation, last->seq, &last->hash)) {
         return &last->incarnation;
     }
-    const bool is_ahead = core->config.has_numbered &&
-                          lacks_batch(core, &numbered->incarnation, numbered->stored.seq, &numbered->stored.hash);
-    return is_ahead ? &numbered->incarnation : NULL;
+    if (!core->config.has_numbered) {
+        return NULL;
+    }
+    /* Another data directory has run on this machine meanwhile, as in the trial of a backup. */
+    const struct gs_displaced *displaced = &numbered->displaced;
+    if (displaced->seq > 0 && is_noted(core, &displaced->incarnation) &&
+        compare_with_self(core, &displaced->incarnation) == 0) {
+        return lacks_batch(core, &displaced->incarnation, displaced->seq, &displaced->hash) ? &displaced->incarnation
+                                                                                            : NULL;
+    }
+    return lacks_batch(core, &numbered->incarnation, numbered->stored.seq, &numbered->stored.hash)
+               ? &numbered->incarnation
+               : NULL;
 }
 
 /* A disk that does not remember beginning the incarnation on this machine may be a clone, and the original may have
@@ -52,6 +66,14 @@ static bool has_served_unrelated_log(const struct gs_core *core, const gs_incarn
            compare_with_self(core, &last->first) > 0;
 }
 
+/* Whoever shortens the log on purpose, or has noticed a loss, also ends the incarnation: by removing or replacing the
+ * note `self`, or with standbys by revoking the witness. */
+static bool is_unexpected(const struct gs_core *core, const gs_incarnation *lost) {
+    const struct gs_store_witness *witness = &core->config.witness;
+    const bool had_standbys = witness->state != GS_STORE_WITNESS_NONE && witness->directory == 0;
+    return had_standbys ? !witness->is_revoked && !core->start->is_restored : is_noted(core, lost);
+}
+
 enum gs_verdict gs_evidence_weigh(const struct gs_core *core) {
     GS_ASSERT(!core->mode.recovering);
     if (core->origins.self == NULL) {
@@ -67,7 +89,8 @@ enum gs_verdict gs_evidence_weigh(const struct gs_core *core) {
         return database_vouches ? GS_VERDICT_ASK_ALL : GS_VERDICT_UNPROVEN;
     }
     if (lost != NULL) { /* an intact database has lost nothing, but a copy of it may have continued the incarnation */
-        return database_vouches && compare_with_self(core, lost) != 0 ? GS_VERDICT_UNPROVEN : GS_VERDICT_WENT_BACK;
+        const bool is_intact = database_vouches && compare_with_self(core, lost) != 0;
+        return !is_intact && is_unexpected(core, lost) ? GS_VERDICT_WENT_BACK : GS_VERDICT_UNPROVEN;
     }
     if (has_witness && witness->directory == 0) { /* any standby may have continued the incarnation */
         return database_vouches || machine_vouches                          ? GS_VERDICT_COMPLETE

@@ -23,8 +23,8 @@ enum gs_verdict {
     GS_VERDICT_LIKELY,      /* it continues, unless a reachable peer has more of its events */
     GS_VERDICT_ASK_ALL,     /* it continues only if every peer responds, and none has more */
     GS_VERDICT_CONFIRMABLE, /* it ends, but an operator may confirm that the log is complete */
-    GS_VERDICT_UNPROVEN,    /* it ends, because the log is empty or may be a copy */
-    GS_VERDICT_WENT_BACK    /* it ends, because the log has lost events */
+    GS_VERDICT_UNPROVEN,    /* it ends, because the log is empty, was shortened on purpose, or may be a copy */
+    GS_VERDICT_WENT_BACK    /* it ends, because the log has unexpectedly lost events */
 };
 
 enum gs_verdict gs_evidence_weigh(const struct gs_core *core);

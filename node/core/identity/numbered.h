@@ -22,6 +22,12 @@ struct gs_numbered {
         uint64_t seq; /* the batch's last sequence number; 0: no batch yet */
         gs_hash hash;
     } stored, sealed;
+    /* The last stored batch of the incarnation that this machine recorded before. The runtime fills it in. */
+    struct gs_displaced {
+        gs_incarnation incarnation;
+        uint64_t seq; /* 0: there is none */
+        gs_hash hash;
+    } displaced;
     uint64_t homes_progress; /* gs_homes_progress, by which a start detects a log that lacks types with homes */
     gs_incarnation first;    /* for gs_last_write; the record on tmpfs does not keep it */
     bool has_erasures;       /* gs_numbered_has_erasures */

@@ -27,11 +27,12 @@ void gs_former_database_record(const char *data_dir, const char *url) {
     }
 }
 
-/* Releases up to 0.7 wrote no note. With an embedded store, they left an audit log, wherever the store was. */
+/* Releases up to 0.7 wrote neither the note nor `last-write`. With an embedded store, they left an audit log, wherever
+ * the store was. */
 bool gs_former_database_find(const char *data_dir) {
     const char *audit_file = gs_store_engine_of(GS_STORE_DEFAULT_PREFIX, NULL)->audit_file;
     const bool is_implied = has_file(data_dir, "notes/self.note") && !has_file(data_dir, GS_STORE_DEFAULT_FILE) &&
-                            !has_file(data_dir, audit_file);
+                            !has_file(data_dir, audit_file) && !has_file(data_dir, "last-write");
     if (is_implied) {
         write_note(data_dir);
     }

@@ -4,6 +4,8 @@
 #include "node/core/recover.h"
 #include "node/runtime/loop/node_impl.h"
 
+#include <string.h>
+
 void gs_node_read_evidence(const struct gs_node *node, const struct gs_store_witness *witness,
                            struct gs_core_config *config) {
     const struct gs_numbered *numbered = NULL;
@@ -11,7 +13,7 @@ void gs_node_read_evidence(const struct gs_node *node, const struct gs_store_wit
     config->last_write = gs_last_write_read(node->last_write);
     if (node->shared.has_numbered) { /* this process has been active since then, and its own record is exact */
         numbered = &node->shared.numbered;
-        config->witness = (struct gs_store_witness){.state = GS_STORE_WITNESS_VOID};
+        config->witness = (struct gs_store_witness){.state = GS_STORE_WITNESS_VOID, .is_revoked = witness->is_revoked};
     } else if (witness->state == GS_STORE_WITNESS_NONE || witness->directory != 0) {
         numbered = gs_last_run_read(node->last_run);
     }
@@ -72,4 +74,33 @@ void gs_node_report_start(struct gs_node *node) {
     if (stats.store_went_back) {
         gs_node_report_loss(node);
     }
+}
+
+static bool is_of_this_region(const struct gs_node *node, const struct gs_core *core, const gs_origin *origin) {
+    const struct gs_core_config *config = &node->config.core;
+    const struct gs_trust_entry *self = gs_trust_find_key(config->trust, &config->keys.public_key);
+    char name[GS_CAUSAL_NAME_SIZE];
+    gs_core_write_name(core, origin, name, sizeof name);
+    name[strcspn(name, "~")] = '\0';
+    return self == NULL || strcmp(name, self->region) == 0;
+}
+
+int gs_node_check_owner(const struct gs_node *node, const struct gs_core *core, const struct gs_store_witness *witness,
+                        struct gs_problem *problem) {
+    const struct gs_vector *applied = gs_core_applied(core);
+    bool has_written = false; /* a region that replaces one whose key is lost has not, and inherits its database */
+    if (witness->state != GS_STORE_WITNESS_VALID || gs_vector_find(applied, &witness->origin) == NULL ||
+        is_of_this_region(node, core, &witness->origin)) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < applied->count; i++) {
+        has_written = has_written || is_of_this_region(node, core, &applied->heads[i].origin);
+    }
+    char owner[GS_CAUSAL_NAME_SIZE];
+    gs_core_write_name(core, &witness->origin, owner, sizeof owner);
+    return !has_written ? 0
+                        : gs_problem_set(problem, GS_EINVAL, NULL,
+                                         "the database belongs to the region %.*s; correct DATABASE_URL, or empty the "
+                                         "table global_state.witness if this region is to take it over",
+                                         (int)strcspn(owner, "~"), owner);
 }

@@ -250,6 +250,9 @@ void gs_node_read_evidence(const struct gs_node *node, const struct gs_store_wit
 /* Records that evidence after a step, before anything of the step is stored or sent. `is_stored`: the step has started
  * the core or completed a commit. `has_commit`: it has begun one. */
 void gs_node_record_evidence(struct gs_node *node, bool is_stored, bool has_commit);
+/* For a recovered core: returns GS_EINVAL if the witness shows that another region uses this very database. */
+int gs_node_check_owner(const struct gs_node *node, const struct gs_core *core, const struct gs_store_witness *witness,
+                        struct gs_problem *problem);
 /* Logs and counts that the store has lost acknowledged records. */
 void gs_node_report_loss(struct gs_node *node);
 /* Does so if the core that has just started has found such a loss. */

@@ -239,6 +239,7 @@ static int recover(struct gs_node *node, struct gs_store *store, struct gs_store
     error = store->damaged ? gs_problem_set(problem, GS_ECORRUPT, NULL, "the newest record of an origin is damaged")
                            : gs_loader_attach(node->loader, store);
     error = error != 0 ? error : recover_core(node, store, &config, &core, problem);
+    error = error != 0 || core == NULL ? error : gs_node_check_owner(node, core, &witness, problem);
     /* The next checkpoint drops the keys that the recovery has written to files. */
     error = error != 0 ? error : gs_node_push_requests(node, problem);
     if (error != 0) {

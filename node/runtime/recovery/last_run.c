@@ -22,7 +22,8 @@ enum {
     SUM_AT = HEAD_SIZE + GS_INCARNATION_SIZE + 8 + 2 * END_SIZE,
     PROGRESS_AT = SUM_AT + SUM_SIZE, /* version 0.4 reads and writes only the bytes before `homes_progress` */
     ERASURES_AT = PROGRESS_AT + 8,
-    FILE_SIZE = ERASURES_AT + 1,
+    DISPLACED_AT = ERASURES_AT + 1, /* version 0.7 reads and writes only the bytes before it */
+    FILE_SIZE = DISPLACED_AT + GS_INCARNATION_SIZE + END_SIZE,
     PATH_SIZE = 4096,
     NAME_BYTES = 8 /* the bytes of the key that name the file */
 };
@@ -113,6 +114,9 @@ static void read_note(struct gs_last_run *last_run) {
         (void)take(at, numbered->sealed.hash.bytes, GS_HASH_SIZE);
         (void)take(found + PROGRESS_AT, &numbered->homes_progress, sizeof numbered->homes_progress);
         numbered->has_erasures = found[ERASURES_AT] != 0;
+        at = take(found + DISPLACED_AT, numbered->displaced.incarnation.bytes, GS_INCARNATION_SIZE);
+        at = take(at, &numbered->displaced.seq, sizeof numbered->displaced.seq);
+        (void)take(at, numbered->displaced.hash.bytes, GS_HASH_SIZE);
         last_run->present = true;
     }
 }
@@ -172,9 +176,17 @@ void gs_last_run_write(struct gs_last_run *last_run, const struct gs_numbered *n
     if (last_run == NULL || last_run->file < 0 || is_noted(last_run, numbered)) {
         return;
     }
+    const struct gs_numbered *before = &last_run->numbered;
+    const struct gs_displaced displaced =
+        memcmp(&before->incarnation, &numbered->incarnation, sizeof before->incarnation) == 0
+            ? before->displaced
+            : (struct gs_displaced){before->incarnation, before->stored.seq, before->stored.hash};
     last_run->numbered = *numbered;
+    last_run->numbered.displaced = displaced;
     last_run->present = true;
-    uint8_t *at = put(last_run->bytes + HEAD_SIZE, numbered->incarnation.bytes, GS_INCARNATION_SIZE);
+    uint8_t *at = put(last_run->bytes + DISPLACED_AT, displaced.incarnation.bytes, GS_INCARNATION_SIZE);
+    (void)put(put(at, &displaced.seq, sizeof displaced.seq), displaced.hash.bytes, GS_HASH_SIZE);
+    at = put(last_run->bytes + HEAD_SIZE, numbered->incarnation.bytes, GS_INCARNATION_SIZE);
     at = put(at, &numbered->right_step_ms, sizeof numbered->right_step_ms);
     at = put(at, &numbered->stored.seq, sizeof numbered->stored.seq);
     at = put(at, numbered->stored.hash.bytes, GS_HASH_SIZE);

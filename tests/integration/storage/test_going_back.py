@@ -77,6 +77,36 @@ class OnSqlite(Region):
         self.begin()
         self.check_restores(lambda: {path: path.read_bytes() for path in self.data.glob("globalstate.db*")}, restore)
 
+    def test_the_trial_of_a_backup_on_the_same_machine_changes_nothing(self):
+        self.begin()
+        origin, backup, trial = self.buy(), self.data.with_name("backup"), self.data.with_name("trial")
+        for command, data in ((["backup", backup], self.data), (["restore", backup], trial)):
+            done = self.cluster.run(*command, **{**self.node.environment(), "GS_DATA_DIR": str(data)})
+            self.assertEqual(done.returncode, 0, done)
+        self.buy()
+        self.node.stop()
+        self.node.extra["GS_DATA_DIR"] = str(trial)
+        self.node.start()
+        self.assertNotEqual(self.buy(), origin)
+        self.node.stop()
+        del self.node.extra["GS_DATA_DIR"]
+        self.node.start()
+        self.assertEqual((self.buy(), self.count_losses()), (origin, 0))
+
+    def test_an_image_that_is_restored_twice(self):
+        self.begin()
+        origin = self.buy()
+        self.node.stop()
+        image = shutil.copytree(self.data, self.data.with_name("image"))
+        self.node.start()
+        for _ in range(3):
+            self.buy()
+            self.node.stop()
+            shutil.rmtree(self.data)
+            shutil.copytree(image, self.data)
+            self.node.start()
+            self.assertNotEqual(self.buy(), origin)
+
     def test_a_damaged_record_changes_nothing(self):
         self.begin()
         before = self.buy()
@@ -203,6 +233,19 @@ class OnPostgres(Region):
         self.assertEqual(old.wait(60), 1)
         self.assertEqual(self.buy(), origin)
         assert_replicated("player/ada", {"gold": 3}, node, peer)
+
+    def test_the_database_of_another_region_is_rejected(self):
+        self.begin(self.url, regions=2)
+        owner, other = self.cluster
+        origin = self.buy()
+        other.write("player/bob", increment("/gold"))
+        self.cluster.wait_converged()
+        owner.stop()
+        other.stop()
+        other.extra["DATABASE_URL"] = self.url
+        self.assertIn(f"the database belongs to the region {owner.region}", other.start_refused())
+        owner.start()
+        self.assertEqual((self.buy(), self.count_losses()), (origin, 0))
 
     def test_a_role_that_may_not_identify_the_server_still_starts(self):
         self.server.query("CREATE ROLE studio LOGIN")

@@ -283,6 +283,7 @@ class Cut(Case):
         with contextlib.suppress(Closed):  # a fenced region may close its streams first
             receive_until(self.socket, ['"reset"'])
         wait_returned(*cluster)
+        self.assertNotIn("store_went_back", node.log(), "the node has cut its own log")
         self.socket = self.listen()
         self.assertNotIn(LOST, str(self.socket.receive_snapshots("q")))
         write_hero(node, KEPT)
