@@ -33,7 +33,7 @@ const gs_incarnation *gs_evidence_find_loss(const struct gs_core *core) {
     if (!core->config.has_numbered) {
         return NULL;
     }
-    /* Another data directory has run on this machine meanwhile, as in the trial of a backup. */
+    /* Another data directory has run on this machine meanwhile, for example to test a backup. */
     const struct gs_displaced *displaced = &numbered->displaced;
     if (displaced->seq > 0 && is_noted(core, &displaced->incarnation) &&
         compare_with_self(core, &displaced->incarnation) == 0) {
@@ -66,8 +66,8 @@ static bool has_served_unrelated_log(const struct gs_core *core, const gs_incarn
            compare_with_self(core, &last->first) > 0;
 }
 
-/* Whoever shortens the log on purpose, or has noticed a loss, also ends the incarnation: by removing or replacing the
- * note `self`, or with standbys by revoking the witness. */
+/* A procedure that shortens the log on purpose also ends the incarnation, and so does a start that has noticed a loss.
+ * It removes or replaces the note `self`, or with standbys revokes the witness. */
 static bool is_unexpected(const struct gs_core *core, const gs_incarnation *lost) {
     const struct gs_store_witness *witness = &core->config.witness;
     const bool had_standbys = witness->state != GS_STORE_WITNESS_NONE && witness->directory == 0;

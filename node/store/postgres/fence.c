@@ -31,7 +31,7 @@ int gs_pg_link_open(struct gs_pg_link *link, const char *url, const char *name) 
     const uint64_t id = gs_pg_fence.id;
     char marked[GS_PG_NAME_MAX];
     if (id == 0) {
-        return gs_pg_link_connect(link, url, name, 0);
+        return gs_pg_link_connect(link, url, name, GS_PG_ANY_ADDRESS);
     }
     gs_pg_link_close(link);
     link->generation = &gs_pg_fence.generation;

@@ -266,15 +266,29 @@ static int try_address(struct gs_pg_link *link, const char *url, const char *nam
     return PQsetnonblocking(link->conn, 1) == 0 ? 0 : gs_pg_link_lose(link, "cannot connect");
 }
 
+/* A start opens several connections, and each would wait for the same silent address. After one has waited, the others
+ * therefore begin with the address that has responded. */
+enum { SHORTCUT_MS = 30000 };
+static _Atomic uint32_t shortcut_address;
+static _Atomic uint64_t shortcut_until_ms;
+
 /* The first that answers as asked; `trouble` says of each of the others why it is not. */
 int gs_pg_link_connect(struct gs_pg_link *link, const char *url, const char *name, uint32_t first) {
     struct address addresses[GS_PG_ADDRESSES_MAX];
     char troubles[GS_PG_TROUBLE_MAX] = "";
     uint32_t count = 0;
     int error = read_addresses(link, url, addresses, &count);
+    const uint64_t begun_ms = gs_mono_ms();
+    if (first == GS_PG_ANY_ADDRESS) {
+        first = begun_ms < shortcut_until_ms ? shortcut_address : 0;
+    }
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         link->address = (first + i) % count;
         error = try_address(link, url, name, &addresses[link->address]);
+        if (error == 0 && i > 0 && gs_mono_ms() - begun_ms >= GS_PG_CONNECT_MS) {
+            shortcut_address = link->address;
+            shortcut_until_ms = gs_mono_ms() + SHORTCUT_MS;
+        }
         if (error != GS_ESTORE) {
             return error;
         }

@@ -46,7 +46,9 @@ struct gs_pg_link {
  * database), GS_ESTORE (nobody answers as asked), GS_ENOMEM. With GS_STANDBY, also GS_ESTORE unless the process holds
  * the lease (fence.c). */
 int gs_pg_link_open(struct gs_pg_link *link, const char *url, const char *name);
-/* The same without the fence. The addresses are tried in turn, beginning with the index `first`. */
+/* The same without the fence. The addresses are tried in turn, beginning with the index `first`. With
+ * GS_PG_ANY_ADDRESS, the call skips the addresses that have just kept another connection waiting. */
+enum { GS_PG_ANY_ADDRESS = GS_PG_ADDRESSES_MAX };
 int gs_pg_link_connect(struct gs_pg_link *link, const char *url, const char *name, uint32_t first);
 void gs_pg_link_close(struct gs_pg_link *link);
 

@@ -150,6 +150,23 @@ static void test_store_went_back(void **state) {
     assert_int_equal(append_next(fixture, &author), GS_EIO);
 }
 
+static void test_the_probe_reports_that_the_store_went_back(void **state) {
+    struct store_fixture *fixture = *state;
+    struct test_author author;
+    int error = 0;
+    test_author_init(&author, 1);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(append_next(fixture, &author), 0);
+    }
+    assert_int_equal(fixture->store->methods->watch(fixture->store), 0);
+    sql(fixture, "DELETE FROM global_state.delta_log WHERE position = 2; UPDATE global_state.lease SET epoch = epoch");
+    for (int i = 0; i < 100 && (error == 0 || error == GS_ESTORE); i++) {
+        error = fixture->store->methods->watch(fixture->store);
+    }
+    assert_int_equal(error, GS_EWENTBACK);
+    assert_int_equal(append_next(fixture, &author), GS_EWENTBACK);
+}
+
 static int keep_at_first_record(struct store_fixture *fixture, uint8_t content) {
     const struct gs_keep keep = {
         .low = 1, .position = 1, .core = {.bytes = &content, .length = 1}, .journals = {{.first = 1}, {.first = 1}}};
@@ -279,6 +296,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_commit_found, setup, teardown),
         cmocka_unit_test_setup_teardown(test_lost_checkpoint_with_equal_positions, setup, teardown),
         cmocka_unit_test_setup_teardown(test_store_went_back, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_the_probe_reports_that_the_store_went_back, setup, teardown),
         cmocka_unit_test_setup_teardown(test_taken_over, setup, teardown),
         cmocka_unit_test_setup_teardown(test_kill_in_the_middle, setup, teardown),
     };
