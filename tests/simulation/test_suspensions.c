@@ -528,8 +528,8 @@ static void test_a_suspended_region_is_retired(void **state) {
     finish(world);
 }
 
-/* Node 1 is suspended, and node 2 is lost for good at the given stage of that. */
-static void lose_for_good(struct sim_world *world, uint32_t proposer, enum sim_stage stage) {
+/* Node 1 is suspended, and node 2 is lost for good `delay_ms` after the given stage of that. */
+static void lose_for_good(struct sim_world *world, uint32_t proposer, enum sim_stage stage, uint64_t delay_ms) {
     (void)write_at(world, 1, SIM_PLAY_LEVEL_UP);
     (void)write_at(world, 1, SIM_PLAY_DEPOSIT);
     sim_suspensions_pass(world, SPREAD_MS);
@@ -537,7 +537,7 @@ static void lose_for_good(struct sim_world *world, uint32_t proposer, enum sim_s
     (void)write_at(world, 1, SIM_PLAY_LEVEL_UP);
     AWAIT(world, sim_suspensions_order(world, proposer, 1) == 0)
     assert_true(sim_suspensions_await(world, 1, stage));
-    sim_suspensions_pass(world, 8);
+    sim_suspensions_pass(world, delay_ms);
     sim_suspensions_fail(world, 2, SIM_KILLED);
     retire_last(world, 0);
     sim_suspensions_recover(world, 1, SIM_SAME_DISK);
@@ -549,9 +549,11 @@ static void lose_for_good(struct sim_world *world, uint32_t proposer, enum sim_s
 static void test_the_proposer_or_the_voter_is_retired_at_each_stage(void **state) {
     for (uint32_t proposer = 0; proposer < NODES; proposer += 2) {
         for (enum sim_stage stage = SIM_PROPOSED; stage < SIM_STAGES; stage++) {
-            (void)close_world(state);
-            (void)open_with_leases(state);
-            lose_for_good(*state, proposer, stage);
+            for (uint64_t delay_ms = 0; delay_ms <= 8; delay_ms += 4) {
+                (void)close_world(state);
+                (void)open_with_leases(state);
+                lose_for_good(*state, proposer, stage, delay_ms);
+            }
         }
     }
 }
