@@ -215,6 +215,7 @@ class State(Successors):
         eu.stop()
         shutil.rmtree(data)
         shutil.copytree(copy, data)
+        us.reboot()
         branch("kept", ap)
         self.continue_on("a")
         wait_for("the proof is stored", lambda: any(name.startswith("fork-") for name in self.notes()), SECONDS)
