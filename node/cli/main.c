@@ -4,10 +4,12 @@
 #include "node/runtime/config/config.h"
 #include "node/runtime/config/key_variable.h"
 #include "node/store/cache_budget.h"
+#include "node/store/layout.h"
 
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -123,7 +125,8 @@ int main(int argc, char **argv) {
     }
     for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++) {
         if (strcmp(argv[1], commands[i].name) == 0) {
-            gs_cache_budget_set(gs_serve_config_memory_bytes()); /* a flag of `serve` may override it */
+            gs_cache_budget_set(gs_serve_config_memory_bytes()); /* flags of `serve` may override these two */
+            gs_layout_choose(getenv(GS_LAYOUT_SETTING));
             const int status = commands[i].run(argc - 2, argv + 2);
             if (status != 0 && gs_http_unauthorized_count > 0) {
                 gs_print_to(stderr, "globalstate %s: pass a valid token with --token-file FILE\n", argv[1]);

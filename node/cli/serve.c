@@ -36,6 +36,7 @@
 #include "node/store/audit/audit.h"
 #include "node/store/cache_budget.h"
 #include "node/store/engine.h"
+#include "node/store/layout.h"
 #include "node/store/shared.h"
 #include "node/store/store.h"
 
@@ -738,6 +739,7 @@ static int check_cluster(const struct gs_serve_config *config, struct gs_problem
 static int run(struct service *service, struct gs_problem *problem) {
     limit_connections(service);
     expire_idle_locks(&service->config);
+    gs_layout_choose(service->config.sql_layout);
     int error = check_cluster(&service->config, problem);
     if (error == 0 && service->config.standby) {
         const struct gs_shard_settings settings = {.shard = service->config.shard, .lineage = service->config.lineage};

@@ -45,9 +45,22 @@ postgresql_migrations = custom_target(
     '../../sql/postgresql/0016_audit_players.sql',
     '../../sql/postgresql/0017_notes.sql',
     '../../sql/postgresql/0018_current_states.sql',
+    '../../sql/postgresql/0019_layout.sql',
   ),
   output: 'postgresql_migrations.c',
   command: [python, files('../../sql/embed.py'), 'postgresql', '@OUTPUT@', '@INPUT@'],
+)
+
+compact_scripts = custom_target(
+  'compact_scripts',
+  input: files(
+    '../../sql/compact/0001_layout.sql',
+    '../../sql/compact/0002_log.sql',
+    '../../sql/compact/0003_events.sql',
+    '../../sql/compact/0004_audit.sql',
+  ),
+  output: 'compact_scripts.c',
+  command: [python, files('../../sql/embed.py'), 'compact', '@OUTPUT@', '@INPUT@'],
 )
 
 store_lib = static_library(
@@ -61,6 +74,7 @@ store_lib = static_library(
     'reread.c',
     'lock_file.c',
     'last_backup.c',
+    'layout.c',
     'note_list.c',
     'note_migration.c',
     'note_place.c',
@@ -114,6 +128,8 @@ store_lib = static_library(
     'postgres/state_table.c',
     'postgres/clear.c',
     'postgres/client_programs.c',
+    'postgres/compact/event_statements.c',
+    'postgres/compact/log_statements.c',
     'postgres/copy.c',
     'postgres/cut.c',
     'postgres/dump.c',
@@ -123,6 +139,7 @@ store_lib = static_library(
     'postgres/heal.c',
     'postgres/history.c',
     'postgres/keep.c',
+    'postgres/layout.c',
     'postgres/lease.c',
     'postgres/link.c',
     'postgres/migrate.c',
@@ -181,6 +198,7 @@ store_lib = static_library(
   ),
   sqlite_migrations,
   postgresql_migrations,
+  compact_scripts,
   include_directories: root_include,
   dependencies: [base, system, model, gossip, crdt, sqlite, libpq, dependency('threads')],
 )

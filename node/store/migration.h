@@ -15,6 +15,9 @@ extern const struct gs_migration gs_sqlite_migrations[];
 extern const size_t gs_sqlite_migration_count;
 extern const struct gs_migration gs_postgresql_migrations[];
 extern const size_t gs_postgresql_migration_count;
+/* The scripts that turn the newest schema of PostgreSQL into its compact layout. They have no version of their own. */
+extern const struct gs_migration gs_compact_migrations[];
+extern const size_t gs_compact_migration_count;
 
 /* The `field` of gs_store_open's problem if another session's lock has blocked a migration. The error is GS_ESTORE. */
 #define GS_MIGRATION_BLOCKED "migration"

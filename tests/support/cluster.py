@@ -261,10 +261,11 @@ class Node:
 
 
 def clean_environment():
-    """The environment of this process without settings of the program."""
+    """The environment of this process without settings of the program, except the layout in TEST_SQL_LAYOUT."""
+    layout = {"GS_SQL_LAYOUT": os.environ["TEST_SQL_LAYOUT"]} if "TEST_SQL_LAYOUT" in os.environ else {}
     ours = ("SERVER_ADDR", "GOSSIP_ADDR", "STREAM_ADDR", "DATABASE_URL", "REDIS_URL")
     return {name: value for name, value in os.environ.items()
-            if not name.startswith(("GS_", "JWT_")) and name not in ours}
+            if not name.startswith(("GS_", "JWT_")) and name not in ours} | layout
 
 
 def will_declare(status):

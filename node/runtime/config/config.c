@@ -13,6 +13,7 @@
 #include "node/runtime/config/url.h"
 #include "node/store/breaker.h"
 #include "node/store/engine.h"
+#include "node/store/layout.h"
 
 #include <globalstate/text.h>
 
@@ -80,6 +81,7 @@ enum setting {
     CORS_ORIGINS,
     PURGE_URL,
     PURGE_HEADER,
+    SQL_LAYOUT,
     SQL_STATES,
     SQL_STATES_INTERVAL,
     HTTP_LOG,
@@ -245,6 +247,8 @@ static const struct {
                    "URL of the HTTP cache to notify when public aggregates change: http://127.0.0.1:6083/purge"},
     [PURGE_HEADER] = {"GS_PURGE_HEADER", "purge-header", NULL,
                       "header for purge requests, such as a CDN's API key: NAME: VALUE"},
+    [SQL_LAYOUT] = {GS_LAYOUT_SETTING, "sql-layout", "plain",
+                    "tables of a new PostgreSQL database: plain, or compact (a quarter of the size)"},
     [SQL_STATES] = {"GS_SQL_STATES", "sql-states", NULL,
                     "types whose states PostgreSQL shows in the table current_states: player,guild or *"},
     [SQL_STATES_INTERVAL] = {"GS_SQL_STATES_INTERVAL", "sql-states-interval", "45",
@@ -614,7 +618,8 @@ static bool is_header_line(const char *text) {
 static int read_http(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
     static const char *const levels[] = {"off", "errors", "refusals", "all", NULL};
     static const char *const schedulings[] = {"shared", "realtime", NULL};
-    uint32_t scheduling = 0;
+    static const char *const layouts[] = {"plain", "compact", NULL};
+    uint32_t scheduling = 0, layout = 0;
     uint64_t address = 0;
     uint64_t subject = 0;
     uint64_t player = 0;
@@ -660,6 +665,10 @@ static int read_http(const char *values[SETTING_COUNT], struct gs_serve_config *
         error = read_choice(values, SCHEDULING, schedulings, "shared and realtime", &scheduling, problem);
     }
     config->realtime = scheduling == 1;
+    if (error == 0) {
+        error = read_choice(values, SQL_LAYOUT, layouts, "plain and compact", &layout, problem);
+    }
+    config->sql_layout = layouts[layout];
     return error;
 }
 

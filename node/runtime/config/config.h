@@ -76,6 +76,7 @@ struct gs_serve_config {
     bool probes_sockets;
     const char *trusted_proxies; /* "" : none */
     const char *cors_origins;    /* "" : none */
+    const char *sql_layout;      /* node/store/layout.h */
     const char *sql_states;      /* type_list.h; NULL: no type */
     uint64_t sql_states_interval_s;
     const char *purge_url;    /* NULL: nobody is told */

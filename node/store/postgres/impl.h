@@ -27,6 +27,7 @@
 #include "node/store/conversion.h"
 #include "node/store/log/chain.h"
 #include "node/store/log/row.h"
+#include "node/store/postgres/layout.h"
 #include "node/store/postgres/project.h"
 #include "node/store/postgres/witness.h"
 #include "node/store/store.h"
@@ -115,8 +116,6 @@ int gs_pg_migration_check(struct gs_pg_link *link);
 int gs_postgres_probe(struct gs_store *store);
 
 /* postgres/statement.c */
-enum { GS_PG_WRITER = 1, GS_PG_PROJECTOR = 2, GS_PG_READER = 4 };
-int gs_pg_prepare(struct gs_pg_link *link, unsigned role);
 /* A row of the columns position, origin, first_seq, last_seq, checksum, record; it borrows from `result`. GS_ECORRUPT.
  */
 int gs_pg_row_load(const PGresult *result, int index, struct gs_log_row *ret_row);

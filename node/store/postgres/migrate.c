@@ -1,4 +1,5 @@
 #include "node/store/engines.h"
+#include "node/store/layout.h"
 #include "node/store/migration.h"
 #include "node/store/postgres/fence.h"
 #include "node/store/postgres/impl.h"
@@ -83,6 +84,11 @@ int gs_postgres_find(const char *url, bool *ret_is_current, struct gs_problem *p
 
 static int make_schema(struct gs_pg_link *link) {
     long exists = 0;
+    const char *layout = gs_layout_chosen();
+    if (strcmp(layout, "plain") != 0 && strcmp(layout, "compact") != 0) {
+        (void)snprintf(link->trouble, sizeof link->trouble, GS_LAYOUT_SETTING " must be plain or compact");
+        return GS_EINVAL;
+    }
     int error = query_number(link, "SELECT (to_regnamespace('global_state') IS NOT NULL)::int", &exists);
     if (error == 0 && exists == 0) {
         error = gs_pg_link_command(link, "CREATE SCHEMA global_state");
@@ -148,6 +154,9 @@ static int run_pending(struct gs_pg_link *link, size_t version) {
     link->wait_ms = -1; /* an index over a log of any length */
     for (size_t i = version; error == 0 && i < gs_postgresql_migration_count; i++) {
         error = run_migration(link, &gs_postgresql_migrations[i]);
+    }
+    if (error == 0 && version == 0 && strcmp(gs_layout_chosen(), "compact") == 0) {
+        error = gs_pg_layout_make_compact(link);
     }
     error = error != 0 ? error : gs_pg_link_command(link, "COMMIT");
     link->wait_ms = 0;

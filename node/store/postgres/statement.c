@@ -22,11 +22,7 @@
 #define UP_TO_VERSION \
     "FROM aggregate_states WHERE type = n.type AND id = n.id AND version <= n.version ORDER BY version DESC"
 
-static const struct {
-    const char *name;
-    const char *sql;
-    unsigned roles; /* who needs it */
-} statements[] = {
+const struct gs_pg_statement gs_pg_plain_statements[] = {
     {"append",
      "INSERT INTO delta_log (position, origin, first_seq, last_seq, checksum, record, epoch) "
      "SELECT $1::bigint, $2::bytea, $3::bigint, $4::bigint, $5::bytea, $6::bytea, epoch FROM lease "
@@ -281,17 +277,8 @@ static const struct {
      "SELECT version, position, event, clock FROM event_store WHERE aggregate = $1::bigint AND version >= $2::bigint "
      "AND version <= $3::bigint ORDER BY version DESC LIMIT $4::bigint",
      GS_PG_READER},
+    {NULL, NULL, 0},
 };
-
-int gs_pg_prepare(struct gs_pg_link *link, unsigned role) {
-    int error = 0;
-    for (size_t i = 0; i < sizeof statements / sizeof statements[0] && error == 0; i++) {
-        if ((statements[i].roles & role) != 0) {
-            error = gs_pg_link_prepare(link, statements[i].name, statements[i].sql);
-        }
-    }
-    return error;
-}
 
 int gs_pg_row_load(const PGresult *result, int index, struct gs_log_row *ret_row) {
     struct gs_log_row row = {

@@ -1,5 +1,7 @@
 #include "store_fixture.h"
 
+#include "node/store/layout.h"
+
 #include <ftw.h>
 #include <libpq-fe.h>
 #include <sqlite3.h>
@@ -34,6 +36,7 @@ static void make_database(struct store_fixture *fixture) {
     char sql[64];
     char answer[8];
     number++;
+    gs_layout_choose(getenv("TEST_SQL_LAYOUT"));
     (void)snprintf(sql, sizeof sql, "CREATE DATABASE store_%d", number);
     (void)snprintf(fixture->url, sizeof fixture->url, "%.*s///store_%d?%s", (int)(at - url), url, number,
                    at + sizeof name - 1);
@@ -74,6 +77,10 @@ void store_fixture_free(struct store_fixture *fixture) {
 
 bool store_fixture_is_memory(const struct store_fixture *fixture) {
     return strcmp(fixture->engine, "memory") == 0;
+}
+
+bool store_fixture_is_compact(const struct store_fixture *fixture) {
+    return strcmp(fixture->engine, "postgres") == 0 && strcmp(gs_layout_chosen(), "compact") == 0;
 }
 
 void store_fixture_open(struct store_fixture *fixture) {

@@ -47,6 +47,8 @@ struct store_fixture *store_fixture_new(const char *engine);
 void store_fixture_free(struct store_fixture *fixture);
 
 bool store_fixture_is_memory(const struct store_fixture *fixture);
+/* Whether the store is on PostgreSQL, and TEST_SQL_LAYOUT selects the compact layout. */
+bool store_fixture_is_compact(const struct store_fixture *fixture);
 void store_fixture_open(struct store_fixture *fixture);
 void store_fixture_close(struct store_fixture *fixture);
 

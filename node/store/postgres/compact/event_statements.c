@@ -1,0 +1,7 @@
+#include "node/store/postgres/layout.h"
+
+#include <stddef.h>
+
+const struct gs_pg_statement gs_pg_compact_event_statements[] = {
+    {NULL, NULL, 0},
+};

@@ -1,0 +1,52 @@
+#include "node/store/postgres/layout.h"
+
+#include "node/store/migration.h"
+
+#include <string.h>
+
+int gs_pg_layout_read(struct gs_pg_link *link) {
+    PGresult *result = NULL;
+    int error = gs_pg_link_query(link, "SELECT WHERE to_regprocedure('global_state.layout()') IS NOT NULL", &result);
+    if (error == 0 && PQntuples(result) > 0) {
+        PQclear(result);
+        result = NULL;
+        error = gs_pg_link_query(link, "SELECT WHERE global_state.layout() = 'compact'", &result);
+    }
+    if (error == 0) {
+        link->is_compact = PQntuples(result) > 0;
+    }
+    PQclear(result);
+    return error;
+}
+
+static bool has_statement(const struct gs_pg_statement *list, const char *name) {
+    while (list->name != NULL && strcmp(list->name, name) != 0) {
+        list++;
+    }
+    return list->name != NULL;
+}
+
+int gs_pg_prepare(struct gs_pg_link *link, unsigned role) {
+    const struct gs_pg_statement *const lists[] = {gs_pg_plain_statements, gs_pg_compact_log_statements,
+                                                   gs_pg_compact_event_statements};
+    int error = gs_pg_layout_read(link);
+    const size_t count = link->is_compact ? sizeof lists / sizeof lists[0] : 1;
+    for (size_t i = 0; i < count; i++) {
+        for (const struct gs_pg_statement *each = lists[i]; error == 0 && each->name != NULL; each++) {
+            bool is_used = (each->roles & role) != 0;
+            for (size_t later = i + 1; is_used && later < count; later++) {
+                is_used = !has_statement(lists[later], each->name);
+            }
+            error = is_used ? gs_pg_link_prepare(link, each->name, each->sql) : 0;
+        }
+    }
+    return error;
+}
+
+int gs_pg_layout_make_compact(struct gs_pg_link *link) {
+    int error = 0;
+    for (size_t i = 0; error == 0 && i < gs_compact_migration_count; i++) {
+        error = gs_pg_link_command(link, gs_compact_migrations[i].sql);
+    }
+    return error;
+}

@@ -1,0 +1,1 @@
+-- Old log records are sealed into compressed segments.

@@ -1,0 +1,1 @@
+-- An event has a narrow row, and event_store is a view.

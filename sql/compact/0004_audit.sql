@@ -1,0 +1,1 @@
+-- An audit entry has a narrow row, and audit_log is a view.

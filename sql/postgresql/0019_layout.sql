@@ -1,0 +1,5 @@
+-- The layout of the tables: 'plain', or 'compact' after the scripts in sql/compact have run. This is a function,
+-- because a new table would stop the subscribers of a publication FOR ALL TABLES.
+--
+-- From this version on, checkpointed states may also be compressed, which earlier programs cannot read.
+CREATE FUNCTION layout() RETURNS text LANGUAGE sql STABLE AS $$ SELECT 'plain' $$;
