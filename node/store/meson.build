@@ -69,6 +69,7 @@ store_lib = static_library(
     'breaker.c',
     'cache_budget.c',
     'commit_feed.c',
+    'compression.c',
     'erased.c',
     'removal_clock.c',
     'reread.c',

@@ -3,6 +3,7 @@ import os
 import re
 
 from support.builders import assign, event
+from support.compression import file_contents, row_contents
 
 
 def mark(hero):
@@ -25,9 +26,8 @@ def marks_in_files(node):
     for folder, _, names in os.walk(node.directory):
         for name in names:
             try:
-                with open(os.path.join(folder, name), "rb") as file:
-                    for hero in marks_in(file.read()):
-                        found.setdefault(hero, []).append(name)
+                for hero in marks_in(file_contents(os.path.join(folder, name))):
+                    found.setdefault(hero, []).append(name)
             except FileNotFoundError:
                 pass
     return found
@@ -38,7 +38,6 @@ def marks_in_tables(server, database):
     found = {}
     for table, in server.query("SELECT tablename FROM pg_tables WHERE schemaname = 'global_state'", database):
         text = str(server.query(f"SELECT t::text FROM global_state.{table} t", database))
-        blobs = b"".join(bytes.fromhex(digits) for digits in re.findall(r"\\x((?:[0-9a-f]{2})+)", text))
-        for hero in marks_in(text.encode() + blobs):
+        for hero in marks_in(row_contents(text)):
             found.setdefault(hero, []).append(table)
     return found

@@ -26,7 +26,7 @@ ADAPTERS = {
              "node/base/system/queue_delay.h", "node/service/live/", "node/cli/"),
     "msgpack.h": ("node/service/request/message_pack",),
     "wslay/": ("clients/c/src/websocket.c", "node/front/websocket/frames.c"),
-    "zstd.h": ("gossip/compress.c",),
+    "zstd.h": ("gossip/compress.c", "node/store/compression.c"),
     "cmocka.h": (),
 }
 

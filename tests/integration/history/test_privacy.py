@@ -7,6 +7,7 @@ One region keeps its log in SQLite, the other one in PostgreSQL.
 import json, os, sys, threading, unittest
 
 from support.cluster import Cluster, wait_for
+from support.compression import file_contents
 from support.http_client import token
 from support.postgres import Postgres
 
@@ -103,8 +104,7 @@ class Privacy(unittest.TestCase):
         try:
             for folder, _, names in os.walk(os.path.join(self.cluster[EU].directory, "data")):
                 for name in names:
-                    with open(os.path.join(folder, name), "rb") as file:
-                        found = found or SECRET.encode() in file.read()
+                    found = found or SECRET.encode() in file_contents(os.path.join(folder, name))
         except FileNotFoundError:  # the running node has renamed a file
             return self.has_secret(region)
         return found

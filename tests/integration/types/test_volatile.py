@@ -4,6 +4,7 @@ usage: test_volatile.py GLOBALSTATE"""
 import glob, os, sys, time, unittest
 
 from support.cluster import REGIONS, Cluster, wait_for
+from support.compression import file_contents
 from support.waits import in_time
 from support.forwarder import Network
 
@@ -124,8 +125,7 @@ class Volatile(unittest.TestCase):
             self.cluster[region].stop()
             for file in glob.glob(os.path.join(self.cluster[region].directory, "data", "**", "*"), recursive=True):
                 if os.path.isfile(file):
-                    with open(file, "rb") as data:
-                        self.assertNotIn(b"spot/p", data.read(), file)
+                    self.assertNotIn(b"spot/p", file_contents(file), file)
 
     def test_a_lifetime_is_for_good_while_there_is_anything(self):
         eu = self.cluster[EU]
