@@ -82,11 +82,14 @@ static int find_damage(struct gs_store *store, const gs_cluster *cluster, const 
 
 static int on_lost(void *context, const struct gs_stored_row *row) {
     struct gs_salvage *salvage = context;
+    salvage->records++;
+    if (row->record.length == 0 && row->last_seq == 0) {
+        return 0; /* nothing says whose it was */
+    }
     struct gs_salvage_loss *loss = loss_of(salvage, &row->origin);
     if (loss == NULL) {
         return GS_ENOMEM;
     }
-    salvage->records++;
     loss->first_seq = loss->first_seq == 0 || row->first_seq < loss->first_seq ? row->first_seq : loss->first_seq;
     loss->last_seq = row->last_seq > loss->last_seq ? row->last_seq : loss->last_seq;
     return 0;

@@ -1,1 +1,102 @@
--- Old log records are sealed into compressed segments.
+-- Old records of delta_log move into compressed segments, together with their rows of event_versions
+-- (node/store/postgres/compact/README.md).
+CREATE TABLE log_segments (
+    first_position bigint NOT NULL,  -- the ranges of segments do not overlap
+    last_position bigint PRIMARY KEY,
+    records bytea NOT NULL,          -- node/store/log/SEGMENTS.md
+    lists bytea NOT NULL             -- the version lists, in the same format
+);
+ALTER TABLE log_segments ALTER records SET STORAGE EXTERNAL, ALTER lists SET STORAGE EXTERNAL;
+
+-- The records of one origin in one segment.
+CREATE TABLE log_segment_origins (
+    segment bigint NOT NULL,         -- its last_position
+    first_position bigint NOT NULL,  -- of the origin's first record there
+    last_seq bigint NOT NULL,
+    origin bytea NOT NULL,
+    outline bytea NOT NULL,          -- names the records if the segment is damaged
+    PRIMARY KEY (origin, last_seq)
+);
+CREATE INDEX log_segment_origins_by_segment ON log_segment_origins (segment, first_position);
+
+-- These tables are now queues. Shortening their files would lock out commits, and new rows soon need the space again.
+ALTER TABLE delta_log SET (vacuum_truncate = false);
+ALTER TABLE event_versions SET (vacuum_truncate = false);
+
+-- Every transaction that changes a segment, or changes or deletes a row of delta_log, begins with this.
+CREATE FUNCTION lock_segments(own_epoch bigint) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM pg_advisory_xact_lock(26483, 3);
+    PERFORM FROM lease WHERE epoch = own_epoch FOR SHARE;
+    IF NOT FOUND THEN
+        RAISE 'the lease has changed';
+    END IF;
+END $$;
+
+-- Whether rows become a segment now. `stored_at` is that of the newest one.
+CREATE FUNCTION segment_is_due(is_full boolean, stored_at timestamptz) RETURNS boolean LANGUAGE sql STABLE AS $$
+    SELECT is_full AND stored_at NOT BETWEEN now() - interval '30 seconds' AND now() + interval '30 seconds'
+$$;
+
+-- The first work after a position: a range of rows for a new segment, or a stored segment whose version lists have
+-- been written again. A segment is full at 64 KB, or where the next one begins. Returns no row if nothing is due.
+CREATE FUNCTION next_segment(after bigint, takes_all boolean)
+RETURNS TABLE (first bigint, last bigint, is_stored boolean) LANGUAGE plpgsql STABLE AS $$
+DECLARE
+    up_to bigint := CASE WHEN takes_all THEN 9223372036854775807 ELSE (SELECT position FROM projection) END;
+    list bigint := (SELECT min(position) FROM event_versions WHERE position > after);
+    following bigint;
+    bytes bigint := 0;
+    is_full boolean := false;
+    newest record;
+BEGIN
+    SELECT position INTO first FROM delta_log WHERE position > after AND position <= up_to AND position < coalesce(
+        (SELECT first_position FROM log_segments WHERE last_position >= position ORDER BY last_position LIMIT 1),
+        position + 1) ORDER BY position LIMIT 1;
+    IF list < coalesce(first, list + 1) THEN
+        SELECT first_position, last_position INTO first, last FROM log_segments WHERE last_position >= list
+        ORDER BY last_position LIMIT 1;
+        is_stored := coalesce(first <= list, false);
+        IF NOT is_stored THEN -- the list's record is missing
+            first := list;
+            last := list;
+        END IF;
+        IF last <= up_to THEN
+            RETURN NEXT;
+        END IF;
+    ELSIF first IS NOT NULL THEN
+        SELECT first_position INTO following FROM log_segments WHERE last_position > first ORDER BY last_position LIMIT 1;
+        FOR newest IN SELECT position, stored_at, octet_length(record) AS length FROM delta_log
+                      WHERE position BETWEEN first AND least(up_to, following - 1, first + 1023) ORDER BY position LOOP
+            last := newest.position;
+            bytes := bytes + newest.length;
+            is_full := bytes >= 65536 OR last = first + 1023;
+            EXIT WHEN is_full;
+        END LOOP;
+        is_stored := false;
+        IF last IS NOT NULL AND (takes_all OR segment_is_due(is_full OR following IS NOT NULL, newest.stored_at)) THEN
+            RETURN NEXT;
+        END IF;
+    END IF;
+END $$;
+
+-- Stores a segment. `digest` shows that its only copy of the records has arrived unchanged. The arrays have an element
+-- for each origin.
+CREATE FUNCTION put_segment(first bigint, last bigint, records bytea, lists bytea, digest bytea, origins bytea[],
+                            firsts bigint[], last_seqs bigint[], outlines bytea[]) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    IF sha256(records) <> digest THEN
+        RAISE 'a log segment was damaged on its way to the server';
+    END IF;
+    INSERT INTO log_segments VALUES (first, last, records, lists);
+    INSERT INTO log_segment_origins SELECT last, * FROM unnest(firsts, last_seqs, origins, outlines);
+END $$;
+
+-- Fails unless the rows of a range still have the checksums with which they were read.
+CREATE FUNCTION check_unchanged(first bigint, last bigint, checksums bytea) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    IF checksums IS DISTINCT FROM
+       (SELECT string_agg(checksum, '' ORDER BY position) FROM delta_log WHERE position BETWEEN first AND last) THEN
+        RAISE serialization_failure USING MESSAGE = 'the rows of a new log segment have changed';
+    END IF;
+END $$;

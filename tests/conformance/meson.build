@@ -40,6 +40,10 @@ foreach t : postgres_conformance_tests
   test(t[0], python3, args: [postgres_server, exe], suite: 'conformance', timeout: 240)
 endforeach
 
+# This test chooses the compact layout itself, and acts at the failpoints of the file that writes segments.
+test_segments = executable('test_segments', files('stores/test_segments.c', '../../node/store/postgres/compact/log_write.c'), c_args: ['-DGS_FAILPOINTS'], dependencies: [cmocka, store_fixture], kwargs: unoptimized_test)
+test('segments', python3, args: [postgres_server, test_segments], suite: 'conformance', timeout: 240)
+
 # Each client library, through its driver. The drivers are built without sanitizers, so only the plain build runs them.
 foreach name : ['c', 'csharp', 'go', 'typescript']
   if get_option('b_sanitize') == 'none' and import('fs').exists('clients/drivers' / name / 'build.sh')

@@ -25,6 +25,7 @@ unit_tests = [
   ['entries', files('test_entries.c'), [crdt]],
   ['order', files('test_order.c'), [core]],
   ['index', files('test_index.c'), [core]],
+  ['segment', files('test_segment.c'), [store, test_batches]],
   ['finder', files('test_finder.c'), [store, test_batches]],
   ['table', files('test_table.c'), [core]],
   ['local_memory', files('test_local_memory.c'), [base]],

@@ -37,6 +37,7 @@ const char *gs_job_health_name(enum gs_job_id job) {
         [GS_JOB_ID_PURGE] = "purge",
         [GS_JOB_ID_SEARCH_INDEX] = "search_index",
         [GS_JOB_ID_SQL_STATES] = "sql_states",
+        [GS_JOB_ID_LOG_SEGMENTS] = "log_segments",
     };
     return names[job];
 }

@@ -27,6 +27,7 @@ enum gs_job_id {
     GS_JOB_ID_PURGE,
     GS_JOB_ID_SEARCH_INDEX,
     GS_JOB_ID_SQL_STATES,
+    GS_JOB_ID_LOG_SEGMENTS,
     GS_JOB_IDS
 };
 

@@ -194,7 +194,7 @@ int gs_damage_row(struct gs_damage *damage, const struct gs_stored_row *row) {
         return follow(damage, &head, row->position);
     }
     struct gs_damaged_row bad = {.position = row->position,
-                                 .named = true,
+                                 .named = row->record.length > 0 || row->last_seq > 0,
                                  .origin = row->origin,
                                  .first_seq = row->first_seq,
                                  .last_seq = row->last_seq};

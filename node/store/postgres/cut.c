@@ -14,7 +14,9 @@ static int delete_after(struct gs_postgres *postgres, uint64_t after, uint64_t p
                    "UPDATE projection SET position = %" PRIu64 "; " GS_PG_WITNESS_REVOKE,
                    after, projected, projected);
     postgres->checkpoint = (struct gs_pg_checkpoint){0};
-    return gs_pg_link_command(&postgres->link, sql);
+    int error = gs_pg_segments_cut(&postgres->link, after);
+    error = error != 0 ? error : gs_pg_link_command(&postgres->link, sql);
+    return error != 0 ? error : gs_pg_segments_show_heads(&postgres->link);
 }
 
 /* What was made of the log goes with its end: versions and vector clocks are counted from its beginning. */
@@ -43,12 +45,15 @@ int gs_postgres_set_aside(struct gs_store *store, uint64_t now_ms, char ret_wher
     char sql[400];
     (void)snprintf(ret_where, GS_STORE_ASIDE_MAX, "global_state.delta_log_aside_%" PRIu64, now_ms);
     (void)snprintf(sql, sizeof sql,
-                   "BEGIN; CREATE TABLE delta_log_aside_%" PRIu64 " AS TABLE delta_log; CREATE TABLE "
+                   "CREATE TABLE delta_log_aside_%" PRIu64 " AS TABLE delta_log; CREATE TABLE "
                    "log_base_aside_%" PRIu64 " AS TABLE log_base",
                    now_ms, now_ms);
     int error = postgres->failed ? GS_EIO : gs_pg_connect(postgres, NULL);
     postgres->link.wait_ms = -1; /* a log of any length */
+    error = error == 0 ? gs_pg_link_command(&postgres->link, "BEGIN") : error;
+    error = error == 0 ? gs_pg_segments_lock(postgres) : error;
     error = error == 0 ? gs_pg_link_command(&postgres->link, sql) : error;
+    error = error == 0 ? gs_pg_segments_copy(&postgres->link, ret_where) : error;
     postgres->failed = true; /* what follows leaves nothing in memory that fits it */
     error = error == 0 ? forget_after(postgres, 0) : error;
     error = error == 0 ? gs_pg_link_command(&postgres->link, "DELETE FROM log_base; COMMIT") : error;
@@ -121,6 +126,7 @@ static int replace_end(struct gs_postgres *postgres, const struct gs_rewind *rew
     if (error == 0) {
         error = gs_pg_link_command(&postgres->link, "BEGIN");
     }
+    error = error != 0 ? error : gs_pg_segments_lock(postgres);
     if (error == 0 && rewind->checkpoint != NULL) {
         error = rewind_checkpoint(&postgres->link, rewind->checkpoint);
     }

@@ -26,7 +26,7 @@ int gs_postgres_inspect(struct gs_store *store, uint64_t after, uint32_t rows_ma
     gs_pg_add_number(&parameters, rows_max);
     int error = gs_pg_connect(postgres, NULL);
     if (error == 0) {
-        error = gs_pg_link_run(&postgres->link, "inspect", &parameters, &result);
+        error = gs_pg_log_run(&postgres->link, "inspect", &parameters, &result);
     }
     if (error != 0) {
         return gs_pg_trouble(postgres, error);
@@ -76,18 +76,37 @@ static int put(struct gs_postgres *postgres, uint64_t position, struct gs_slice 
     return run(postgres, "append", &parameters, true);
 }
 
-static int replace(struct gs_postgres *postgres, const uint64_t *positions, const struct gs_slice *records,
-                   uint32_t count) {
+static int take_out(struct gs_postgres *postgres, const uint64_t *positions, uint32_t count) {
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         struct gs_pg_parameters parameters = {.count = 0};
         gs_pg_add_number(&parameters, positions[i]);
         error = run(postgres, "take_out", &parameters, false);
     }
+    return error;
+}
+
+/* The damaged rows go first, because their columns may collide with the records of a segment. */
+static int release_segments(struct gs_postgres *postgres, const uint64_t *positions, const struct gs_slice *records,
+                            uint32_t count) {
+    int error = gs_pg_segments_lock(postgres);
+    error = error != 0 ? error : take_out(postgres, positions, count);
+    for (uint32_t i = 0; error == 0 && i < count; i++) {
+        struct gs_log_row row;
+        error = gs_log_row_of(positions[i], records[i], &row);
+        error = error != 0 ? error : gs_pg_segments_release(&postgres->link, &row, postgres->base.log_base.position);
+    }
+    return error;
+}
+
+static int replace(struct gs_postgres *postgres, const uint64_t *positions, const struct gs_slice *records,
+                   uint32_t count) {
+    int error = postgres->link.is_compact ? release_segments(postgres, positions, records, count) : 0;
+    error = error != 0 ? error : take_out(postgres, positions, count);
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         error = put(postgres, positions[i], records[i]);
     }
-    return error;
+    return error != 0 ? error : gs_pg_segments_show_heads(&postgres->link);
 }
 
 /* What is in the log now counts as what was acknowledged. */

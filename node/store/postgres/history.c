@@ -81,6 +81,7 @@ static int begin(struct gs_history_reader *base) {
 static void end(struct gs_history_reader *base) {
     struct reader *reader = reader_of(base);
     turn_page(reader, NULL);
+    gs_pg_log_forget(&reader->link); /* an idle reader must not retain values that are erased later */
     /* It also ends a transaction that an error has spoiled. Without an answer the connection goes, and a new one comes.
      */
     if (reader->link.conn != NULL && gs_pg_link_command(&reader->link, "ROLLBACK") != 0) {
@@ -89,7 +90,7 @@ static void end(struct gs_history_reader *base) {
 }
 
 static int run(struct reader *reader, const char *name, const struct gs_pg_parameters *parameters, PGresult **ret) {
-    return shown(gs_pg_link_run(&reader->link, name, parameters, ret));
+    return shown(gs_pg_log_run(&reader->link, name, parameters, ret));
 }
 
 static int run_number(struct reader *reader, const char *name, uint64_t number, PGresult **ret) {

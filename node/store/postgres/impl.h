@@ -27,6 +27,7 @@
 #include "node/store/conversion.h"
 #include "node/store/log/chain.h"
 #include "node/store/log/row.h"
+#include "node/store/postgres/compact/log_segments.h"
 #include "node/store/postgres/layout.h"
 #include "node/store/postgres/project.h"
 #include "node/store/postgres/witness.h"
@@ -48,11 +49,11 @@ struct gs_pg_checkpoint {
 struct gs_postgres {
     struct gs_store base;
     struct gs_pg_link link;
-    char *url;           /* owned */
-    uint64_t epoch;      /* of our lease; 0 before the first */
-    int backend_pid;     /* of the session that holds it */
-    uint64_t lease_xmin; /* of the lease's row; a dump that is loaded under the running session changes it */
-    char name[32];       /* of our sessions, for the server; no other store has it */
+    char *url;              /* owned */
+    _Atomic uint64_t epoch; /* of our lease; 0 before the first; the projector's thread also reads it */
+    int backend_pid;        /* of the session that holds it */
+    uint64_t lease_xmin;    /* of the lease's row; a dump that is loaded under the running session changes it */
+    char name[32];          /* of our sessions, for the server; no other store has it */
     /* The writer's account of the log: what it acknowledged. */
     struct gs_chain chain;
     uint64_t next_position;

@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/store/outage.h"
+#include "node/store/postgres/compact/log_segments.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -45,6 +46,7 @@ int gs_pg_link_lose(struct gs_pg_link *link, const char *reason) {
 
 void gs_pg_link_close(struct gs_pg_link *link) {
     PQfinish(link->conn); /* NULL is allowed; it sends a goodbye without waiting for an answer */
+    gs_pg_log_forget(link);
     link->conn = NULL;
     link->unreplicated = false;
 }

@@ -32,8 +32,9 @@ struct gs_pg_link {
     /* The server has said that it gave up waiting for its standby: what it answers next may be gone after a failover.
      */
     bool unreplicated;
-    bool is_compact;  /* the layout of the tables, after gs_pg_layout_read */
-    uint32_t address; /* the index of the connected address among those of the URL */
+    bool is_compact;                     /* the layout of the tables, after gs_pg_layout_read */
+    struct gs_pg_opened_segment *opened; /* owned by compact/log_read.c; freed with the connection */
+    uint32_t address;                    /* the index of the connected address among those of the URL */
     /* Unless NULL, a wait loses the connection when this counter differs from `opened_generation`. */
     const _Atomic uint64_t *generation;
     uint64_t opened_generation;

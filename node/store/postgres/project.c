@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int connect(struct gs_pg_projector *projector, const char *url) {
+int gs_pg_projector_connect(struct gs_pg_projector *projector, const char *url) {
     struct gs_pg_link *link = &projector->link;
     if (link->conn != NULL) {
         return 0;
@@ -83,6 +83,7 @@ static int load_state(struct gs_pg_projector *projector) {
         return 0;
     }
     projector->months.length = 0;
+    projector->segments.position = 0;
     int error = query_number(&projector->link, "projected", &projector->position);
     if (error == 0) {
         error = query_number(&projector->link, "next_aggregate", &projector->next_aggregate);
@@ -187,7 +188,7 @@ static int read_rows(struct gs_pg_projector *projector, uint64_t after, struct r
     gs_pg_add_number(&parameters, after);
     gs_pg_add_number(&parameters, GS_PG_SLICE_ROWS);
     gs_pg_add_number(&parameters, GS_PG_SLICE_BYTES);
-    int error = gs_pg_link_run(&projector->link, "slice", &parameters, &rows->result);
+    int error = gs_pg_log_run(&projector->link, "slice", &parameters, &rows->result);
     for (; error == 0 && rows->count < PQntuples(rows->result) && rows->count < GS_PG_SLICE_ROWS; rows->count++) {
         error = gs_pg_row_load(rows->result, rows->count, &rows->items[rows->count].row);
     }
@@ -395,7 +396,7 @@ static int project_slice(struct gs_pg_projector *projector, struct gs_commit_fee
 
 int gs_pg_project(struct gs_pg_projector *projector, const char *url, struct gs_commit_feed *feed, bool *ret_more) {
     *ret_more = false;
-    int error = connect(projector, url);
+    int error = gs_pg_projector_connect(projector, url);
     if (error == 0) {
         error = load_state(projector);
     }

@@ -41,11 +41,18 @@ struct gs_pg_projector {
     struct gs_pg_origins origins;
     struct gs_buffer months; /* int each, year × 12 + month: partitions that are known to be there */
     struct gs_base base;     /* of the log; it moves on behind the projection only */
+    struct {
+        uint64_t position;     /* the search for the next segment begins after it */
+        uint64_t deleted_rows; /* since the last VACUUM */
+        uint64_t vacuum_ms;    /* the earliest time of the next one */
+    } segments;                /* of compact/log_write.c */
 };
 
 /* One slice. GS_ESTORE (not done; the trouble is in the link), GS_ECORRUPT (a record), GS_ENOMEM. `ret_more`: there is
  * more to do. The records come from `feed`, unless it is NULL or lacks the next one. */
 int gs_pg_project(struct gs_pg_projector *projector, const char *url, struct gs_commit_feed *feed, bool *ret_more);
+/* Connects, unless there is a connection. Errors as gs_pg_link_open and gs_pg_link_command. */
+int gs_pg_projector_connect(struct gs_pg_projector *projector, const char *url);
 void gs_pg_projector_close(struct gs_pg_projector *projector);
 
 /* Visits every record after position `after`, decoded, until a visit is not 0, which is returned. Errors as

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+enum { REPLAY_BYTES = 1024 * 1024 };
+
 /* A read finds the connection gone: one more attempt on a new one. */
 static int run(struct gs_postgres *postgres, const char *name, const struct gs_pg_parameters *parameters,
                PGresult **ret_result) {
@@ -10,7 +12,7 @@ static int run(struct gs_postgres *postgres, const char *name, const struct gs_p
     for (int attempt = 0; attempt < 2 && error == GS_ESTORE; attempt++) {
         error = gs_pg_connect(postgres, NULL);
         if (error == 0) {
-            error = gs_pg_link_run(&postgres->link, name, parameters, ret_result);
+            error = gs_pg_log_run(&postgres->link, name, parameters, ret_result);
         } else {
             break;
         }
@@ -71,6 +73,23 @@ static int stream(struct gs_postgres *postgres, struct walk *walk) {
     return error;
 }
 
+/* Segments cannot be streamed, so this reads one slice at a time. */
+static int read_slices(struct gs_postgres *postgres, struct walk *walk) {
+    int error = 0;
+    for (bool more = true; error == 0 && more;) {
+        struct gs_pg_parameters parameters = {.count = 0};
+        PGresult *rows = NULL;
+        gs_pg_add_number(&parameters, walk->position);
+        gs_pg_add_number(&parameters, GS_PG_READ_ROWS);
+        gs_pg_add_number(&parameters, REPLAY_BYTES);
+        error = gs_pg_log_run(&postgres->link, "slice", &parameters, &rows);
+        more = PQntuples(rows) > 0;
+        error = error != 0 ? error : visit_rows(rows, walk);
+        PQclear(rows);
+    }
+    return error;
+}
+
 int gs_postgres_replay(struct gs_store *store, gs_store_record_fn visit, void *context) {
     return gs_postgres_replay_after(store, 0, visit, context);
 }
@@ -85,7 +104,7 @@ int gs_postgres_replay_after(struct gs_store *store, uint64_t after, gs_store_re
             break;
         }
         walk.base = store->log_base.position;
-        error = stream(postgres, &walk);
+        error = postgres->link.is_compact ? read_slices(postgres, &walk) : stream(postgres, &walk);
     }
     walk.position = walk.position < walk.base ? walk.base : walk.position;
     if (error == 0 && walk.position != postgres->next_position - 1) {

@@ -16,6 +16,7 @@ enum { PLACE_NUMBERS = 6 };
 struct rewriting {
     struct gs_buffer elements[COLUMNS];
     uint32_t record_count, row_count;
+    struct gs_segment records; /* the same records, for the segments */
 };
 
 /* Whether the row may be replaced; `ret_row` borrows from `result`. */
@@ -78,11 +79,12 @@ static int add_checked(struct gs_postgres *postgres, struct rewriting *rewriting
     struct gs_log_row row = {.position = 0};
     PGresult *result = NULL;
     gs_pg_add_number(&parameters, position);
-    int error = gs_pg_link_run(&postgres->link, "row_to_rewrite", &parameters, &result);
+    int error = gs_pg_log_run(&postgres->link, "row_to_rewrite", &parameters, &result);
     error = error != 0 ? error : check_row(result, record, &row);
     if (error == 0) {
         row.record = record;
         error = add_record(rewriting, &row);
+        error = error != 0 ? error : gs_segment_add(&rewriting->records, &row);
     }
     PQclear(result);
     return error;
@@ -112,6 +114,20 @@ static int update(struct gs_postgres *postgres, const struct rewriting *rewritin
     return error;
 }
 
+/* The plain layout needs only one statement. */
+static int begin(struct gs_postgres *postgres) {
+    const int error = postgres->link.is_compact ? gs_pg_link_command(&postgres->link, "BEGIN") : 0;
+    return error != 0 ? error : gs_pg_segments_lock(postgres);
+}
+
+static int end(struct gs_pg_link *link, int error) {
+    if (!link->is_compact || link->conn == NULL) {
+        return error;
+    }
+    const int ended = gs_pg_link_command(link, error == 0 ? "COMMIT" : "ROLLBACK");
+    return error != 0 ? error : ended;
+}
+
 int gs_postgres_rewrite_list(struct gs_store *store, struct gs_slice rewrites) {
     struct gs_postgres *postgres = gs_postgres_of(store);
     struct rewriting rewriting = {.record_count = 0};
@@ -122,12 +138,16 @@ int gs_postgres_rewrite_list(struct gs_store *store, struct gs_slice rewrites) {
     gs_reader_init(&reader, rewrites.bytes, rewrites.length);
     reader.nodes_left = UINT32_MAX;
     int error = gs_pg_connect(postgres, NULL);
+    error = error != 0 ? error : begin(postgres);
     while (error == 0 && reader.at < reader.end) {
         const uint64_t position = gs_read_uint(&reader);
         const struct gs_slice record = gs_read_bin(&reader, SIZE_MAX);
         error = reader.error != 0 ? reader.error : add_checked(postgres, &rewriting, position, record);
     }
     error = error != 0 ? error : update(postgres, &rewriting);
+    error = error != 0 ? error : gs_pg_segments_change(&postgres->link, &rewriting.records);
+    error = end(&postgres->link, error);
+    gs_segment_close(&rewriting.records);
     for (int i = 0; i < COLUMNS; i++) {
         gs_buffer_close(&rewriting.elements[i]);
     }

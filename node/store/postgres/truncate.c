@@ -18,6 +18,7 @@ struct step {
     uint64_t floor;         /* … at this position */
     struct gs_buffer drops; /* and positions of records */
     uint32_t drop_count;
+    struct gs_segment removals; /* the same positions, for the segments */
 };
 
 static int read_rows(void *context, uint64_t after, uint32_t max, gs_store_record_fn visit, void *visit_context) {
@@ -27,7 +28,7 @@ static int read_rows(void *context, uint64_t after, uint32_t max, gs_store_recor
     gs_pg_add_number(&parameters, after);
     gs_pg_add_number(&parameters, max);
     gs_pg_add_number(&parameters, READ_BYTES_MAX);
-    int error = gs_pg_link_run(&step->postgres->link, "slice", &parameters, &rows);
+    int error = gs_pg_log_run(&step->postgres->link, "slice", &parameters, &rows);
     for (int i = 0; error == 0 && i < PQntuples(rows); i++) {
         struct gs_log_row row;
         error = gs_pg_row_load(rows, i, &row);
@@ -90,7 +91,7 @@ static int flush_drops(struct step *step) {
     }
     PQclear(result);
     gs_buffer_close(&array);
-    return error;
+    return error != 0 ? error : gs_pg_segments_change(&step->postgres->link, &step->removals);
 }
 
 static int find_states(void *context, struct gs_truncate_need *needs, uint32_t count) {
@@ -133,7 +134,8 @@ static int drop(void *context, uint64_t position) {
     struct step *step = context;
     gs_pg_put_int8(&step->drops, position);
     step->drop_count++;
-    return step->drops.failed;
+    return step->drops.failed != 0 ? step->drops.failed
+                                   : gs_segment_add(&step->removals, &(struct gs_log_row){.position = position});
 }
 
 static int set_base(void *context, const struct gs_base *base) {
@@ -174,6 +176,7 @@ static int take_step(struct step *step, const struct gs_truncation *truncation, 
     struct gs_pg_link *link = &postgres->link;
     int error = gs_pg_link_command(link, "BEGIN");
     error = error == 0 ? check_lease(postgres) : error;
+    error = error == 0 ? gs_pg_segments_lock(postgres) : error;
     error = error == 0 ? gs_truncate_step(&engine, truncation, ret_base, ret_truncated) : error;
     if (error == 0) {
         if (ret_base->position > 0) {
@@ -201,6 +204,7 @@ int gs_postgres_truncate(struct gs_store *store, const struct gs_truncation *tru
     gs_buffer_close(&step.ids);
     gs_buffer_close(&step.needs);
     gs_buffer_close(&step.drops);
+    gs_segment_close(&step.removals);
     if (error != 0) {
         gs_base_close(&base);
         return gs_pg_trouble(postgres, error == GS_EIO ? GS_ESTORE : error);

@@ -1,7 +1,9 @@
 #include "node/store/thread/project_thread.h"
 
+#include "node/base/clock.h"
 #include "node/base/system/background.h"
 #include "node/store/failpoint.h"
+#include "node/store/segments.h"
 
 #include <stdlib.h>
 
@@ -9,15 +11,20 @@ enum {
     GATHER_MS = 50,       /* after the log has grown: one large slice costs less than many small ones */
     BUSY_GATHER_MS = 240, /* the same after a slice of BUSY_RECORDS or more */
     BUSY_RECORDS = 4,
-    BACKLOG_RECORDS = 512, /* with so many records to index, the next slice starts at once */
-    RETRY_MS = 1000        /* after a slice that failed */
+    BACKLOG_RECORDS = 512,  /* with so many records to index, the next slice starts at once */
+    RETRY_MS = 1000,        /* after a slice that failed */
+    SEGMENTS_STEP_MS = 20,  /* no further segment is begun after this time, so that slices do not wait */
+    SEGMENTS_SOON_MS = 500, /* the pause after a step that has written all due segments */
+    SEGMENTS_IDLE_MS = 3000 /* the same if none was due, or after an error */
 };
 
 struct gs_project_thread {
     struct gs_background job;
     struct gs_store *store;
-    atomic_bool grown; /* since the last slice began */
-    atomic_bool busy;  /* also during a slice, whose size is not known yet */
+    atomic_bool grown;    /* since the last slice began */
+    atomic_bool busy;     /* also during a slice, whose size is not known yet */
+    uint64_t segments_ms; /* when segments are due next, or GS_BACKGROUND_NEVER */
+    bool has_written;     /* the last attempt has found a segment to write */
 };
 
 static int project(struct gs_store *store, bool *ret_more) {
@@ -28,6 +35,26 @@ static int project(struct gs_store *store, bool *ret_more) {
         store->met_damage = true;
     }
     return error;
+}
+
+/* Segments become due by age, so this also requests the steps of an idle store. */
+static void write_segments(struct gs_project_thread *thread) {
+    const uint64_t begun_ms = gs_mono_ms();
+    uint64_t now_ms = begun_ms;
+    while (now_ms >= thread->segments_ms && now_ms - begun_ms < SEGMENTS_STEP_MS) {
+        struct gs_segment_step done;
+        const int error = gs_store_write_segment(thread->store, GS_SEGMENTS_DUE, &done);
+        const uint64_t pause_ms = done.more                           ? 0
+                                  : error == 0 && thread->has_written ? SEGMENTS_SOON_MS
+                                                                      : SEGMENTS_IDLE_MS;
+        thread->has_written = done.more;
+        now_ms = gs_mono_ms();
+        thread->segments_ms = done.has_segments ? now_ms + pause_ms : GS_BACKGROUND_NEVER;
+    }
+    if (thread->segments_ms != GS_BACKGROUND_NEVER) {
+        gs_background_request(&thread->job,
+                              thread->segments_ms > now_ms ? thread->segments_ms - now_ms : SEGMENTS_STEP_MS);
+    }
 }
 
 static void step(void *context) {
@@ -47,6 +74,9 @@ static void step(void *context) {
         gs_background_hurry(&thread->job); /* otherwise the records that arrived during this slice wait for others */
     } else if (thread->grown && !thread->busy) {
         gs_background_request(&thread->job, GATHER_MS);
+    }
+    if (error == 0 && !thread->job.is_stopping) {
+        write_segments(thread);
     }
 }
 

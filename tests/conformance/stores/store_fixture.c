@@ -1,9 +1,11 @@
 #include "store_fixture.h"
 
 #include "node/store/layout.h"
+#include "node/store/segments.h"
 
 #include <ftw.h>
 #include <libpq-fe.h>
+#include <pthread.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -70,6 +72,7 @@ static int remove_entry(const char *path, const struct stat *status, int type, s
 
 void store_fixture_free(struct store_fixture *fixture) {
     store_fixture_close(fixture);
+    store_fixture_keeps_rows = false;
     expected_log_close(&fixture->log);
     (void)nftw(fixture->directory, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
     free(fixture);
@@ -83,6 +86,41 @@ bool store_fixture_is_compact(const struct store_fixture *fixture) {
     return strcmp(fixture->engine, "postgres") == 0 && strcmp(gs_layout_chosen(), "compact") == 0;
 }
 
+void store_fixture_write_segments(struct gs_store *store) {
+    struct gs_segment_step step = {.more = true};
+    for (int failures = 0; step.more;) { /* a test may have ended the session */
+        if (gs_store_write_segment(store, GS_SEGMENTS_ALL, &step) != 0) {
+            test_require(++failures < 2, store->trouble, __FILE__, __LINE__);
+            step.more = true;
+        }
+    }
+}
+
+enum { APPENDS_PER_SEGMENT = 3 };
+bool store_fixture_keeps_rows;
+static struct gs_store_methods real_methods, sealing_methods;
+static pthread_mutex_t projector_lock = PTHREAD_MUTEX_INITIALIZER;
+
+static int append_and_seal(struct gs_store *store, struct gs_slice records, uint32_t count) {
+    const int error = real_methods.append(store, records, count);
+    if (error == 0 && !store_fixture_keeps_rows && (count > 1 || store->stored % APPENDS_PER_SEGMENT == 0)) {
+        pthread_mutex_lock(&projector_lock);
+        store_fixture_write_segments(store);
+        pthread_mutex_unlock(&projector_lock);
+    }
+    return error;
+}
+
+static int project_and_seal(struct gs_store *store, uint32_t events_max, bool *ret_more) {
+    pthread_mutex_lock(&projector_lock);
+    const int error = real_methods.project(store, events_max, ret_more);
+    if (error == 0 && !store_fixture_keeps_rows && !*ret_more) {
+        store_fixture_write_segments(store);
+    }
+    pthread_mutex_unlock(&projector_lock);
+    return error;
+}
+
 void store_fixture_open(struct store_fixture *fixture) {
     struct gs_problem problem = {0};
     if (gs_store_open(fixture->url, &fixture->store, &problem) != 0) {
@@ -90,6 +128,12 @@ void store_fixture_open(struct store_fixture *fixture) {
         TEST_REQUIRE(false);
     }
     TEST_REQUIRE(strcmp(fixture->store->methods->name, fixture->engine) == 0);
+    if (store_fixture_is_compact(fixture)) {
+        real_methods = sealing_methods = *fixture->store->methods;
+        sealing_methods.append = append_and_seal;
+        sealing_methods.project = project_and_seal;
+        fixture->store->methods = &sealing_methods;
+    }
 }
 
 void store_fixture_close(struct store_fixture *fixture) {

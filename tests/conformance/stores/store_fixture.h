@@ -49,6 +49,11 @@ void store_fixture_free(struct store_fixture *fixture);
 bool store_fixture_is_memory(const struct store_fixture *fixture);
 /* Whether the store is on PostgreSQL, and TEST_SQL_LAYOUT selects the compact layout. */
 bool store_fixture_is_compact(const struct store_fixture *fixture);
+/* A compact store moves its records into segments after every third append, and after `project` has caught up. A test
+ * that damages rows of delta_log sets this first; store_fixture_free resets it. */
+extern bool store_fixture_keeps_rows;
+/* Moves all records of a compact store into segments. */
+void store_fixture_write_segments(struct gs_store *store);
 void store_fixture_open(struct store_fixture *fixture);
 void store_fixture_close(struct store_fixture *fixture);
 

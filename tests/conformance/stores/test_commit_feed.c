@@ -27,6 +27,7 @@ static void append(struct store_fixture *fixture, size_t data_bytes) {
 
 static int setup(void **state) {
     struct store_fixture *fixture = *state = store_fixture_new(*state);
+    store_fixture_keeps_rows = true; /* the feed has only recent records, and the tests damage their rows */
     gs_commit_feed_init(&feed);
     fixture->store->feed = &feed;
     test_author_init(&authors[0], 1);

@@ -139,6 +139,7 @@ static void test_commit_found(void **state) {
 static void test_store_went_back(void **state) {
     struct store_fixture *fixture = *state;
     struct test_author author;
+    store_fixture_keeps_rows = true; /* a server that loses a commit also loses the later segments */
     test_author_init(&author, 1);
     for (int i = 0; i < 3; i++) {
         assert_int_equal(append_next(fixture, &author), 0);

@@ -136,6 +136,7 @@ static void test_damage(void **state) {
     };
     struct test_author author;
     struct gs_vector nothing = {0};
+    store_fixture_keeps_rows = true; /* test_segments.c damages segments */
     test_author_init(&author, 1);
     for (int i = 0; i < 4; i++) {
         store_fixture_append(fixture, &author, 2, 100);

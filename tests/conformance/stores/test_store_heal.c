@@ -23,6 +23,7 @@ struct world {
 static int setup(void **state) {
     const char *engine = *state;
     struct world *world = calloc(1, sizeof *world);
+    store_fixture_keeps_rows = true; /* test_segments.c damages segments */
     world->fixture = store_fixture_new(engine);
     world->trust.entries = calloc(AUTHORS, sizeof *world->trust.entries);
     world->trust.count = AUTHORS;

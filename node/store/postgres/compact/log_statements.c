@@ -2,6 +2,118 @@
 
 #include <stddef.h>
 
+enum { ALL_ROLES = GS_PG_WRITER | GS_PG_PROJECTOR | GS_PG_READER };
+
+#define STORED_COLUMNS "position, origin, first_seq, last_seq, checksum, record"
+#define ROW_COLUMNS "position, origin, first_seq, last_seq, checksum, bytea(record)"
+/* A segment among rows has no origin. */
+#define SEGMENT_COLUMNS "last_position, NULL, first_position, 0, NULL, records"
+
+/* The first segment that ends after $1. If only its outlines are left, it appears as a damaged one. */
+#define SEGMENT_AFTER                                                                                                 \
+    "SELECT * FROM ((SELECT * FROM log_segments WHERE last_position > $1::bigint ORDER BY last_position LIMIT 1) "    \
+    "UNION ALL (SELECT first_position, segment, '', '' FROM log_segment_origins WHERE segment > $1::bigint ORDER BY " \
+    "segment, first_position LIMIT 1)) AS found ORDER BY last_position, first_position, octet_length(records) DESC "  \
+    "LIMIT 1"
+#define SEGMENT_AT                                                                                            \
+    "(SELECT * FROM log_segments WHERE last_position >= $1::bigint ORDER BY last_position LIMIT 1) AS found " \
+    "WHERE first_position <= $1::bigint"
+
 const struct gs_pg_statement gs_pg_compact_log_statements[] = {
+    /* After $1 and up to $2: either the rows before the next segment, within $3 rows and $4 bytes, or that segment and
+     * the rows in its range. One statement has one snapshot, so no record is missed while it moves. */
+    {"log_page",
+     "WITH segment AS MATERIALIZED (" SEGMENT_AFTER "), "
+     "loose AS MATERIALIZED (SELECT " STORED_COLUMNS " FROM (SELECT next.*, sum(octet_length(record)) OVER (ORDER BY "
+     "position) - octet_length(record) AS before FROM (SELECT " STORED_COLUMNS " FROM delta_log WHERE position > "
+     "$1::bigint AND position <= least($2::bigint, (SELECT first_position - 1 FROM segment)) ORDER BY position "
+     "LIMIT $3::bigint) AS next) AS fitting WHERE before = 0 OR before < $4::bigint), "
+     "chosen AS (SELECT * FROM segment WHERE first_position <= $2::bigint AND NOT EXISTS (SELECT FROM loose)) "
+     "SELECT " ROW_COLUMNS " FROM (SELECT * FROM loose UNION ALL SELECT " SEGMENT_COLUMNS " FROM chosen UNION ALL "
+     "(SELECT " STORED_COLUMNS " FROM delta_log WHERE position > $1::bigint AND position <= (SELECT least($2::bigint, "
+     "last_position) FROM chosen) ORDER BY position LIMIT 1024)) AS page "
+     "ORDER BY origin IS NOT NULL, position",
+     ALL_ROLES},
+    {"log_row",
+     "SELECT " ROW_COLUMNS " FROM delta_log WHERE position = $1::bigint UNION ALL SELECT " SEGMENT_COLUMNS
+     " FROM " SEGMENT_AT " AND NOT EXISTS (SELECT FROM delta_log WHERE position = $1::bigint)",
+     GS_PG_WRITER | GS_PG_READER},
+    /* A rebuild writes rows again, so a segment's lists count only where the projection has passed without one. */
+    {"versions",
+     "SELECT list, 0::bigint FROM event_versions WHERE position = $1::bigint UNION ALL SELECT lists, last_position "
+     "FROM " SEGMENT_AT " AND $1::bigint <= (SELECT position FROM projection) AND "
+     "NOT EXISTS (SELECT FROM event_versions WHERE position = $1::bigint)",
+     GS_PG_READER},
+    /* No record before this position is lacking, and the page that begins there has one that is. */
+    {"first_lacking",
+     "SELECT coalesce(min(least((SELECT position FROM delta_log WHERE origin = had.origin AND last_seq > had.seq ORDER "
+     "BY last_seq LIMIT 1), (SELECT first_position FROM log_segment_origins WHERE origin = had.origin AND last_seq > "
+     "had.seq ORDER BY last_seq LIMIT 1))), 0) FROM unnest($1::bytea[], $2::bigint[]) AS had(origin, seq)",
+     GS_PG_WRITER | GS_PG_READER},
+    {"outlines", "SELECT origin, outline FROM log_segment_origins WHERE segment = $1::bigint", ALL_ROLES},
+    {"projected", "SELECT position FROM projection", GS_PG_WRITER | GS_PG_PROJECTOR},
+    {"project",
+     "UPDATE projection SET position = $2::bigint, written_at = now() WHERE position = $1::bigint AND ($3::bytea = '' "
+     "OR coalesce((SELECT checksum = $3::bytea FROM delta_log WHERE position = $2::bigint), (SELECT first_position <= "
+     "$2::bigint FROM log_segments WHERE last_position >= $2::bigint ORDER BY last_position LIMIT 1)))",
+     GS_PG_PROJECTOR},
+
+    {"lock_segments", "SELECT lock_segments($1::bigint)", GS_PG_WRITER},
+    {"segment_after", SEGMENT_AFTER, GS_PG_WRITER | GS_PG_PROJECTOR},
+    {"put_segment", "SELECT put_segment($1, $2, $3, $4, $5, $6, $7, $8, $9)", GS_PG_WRITER | GS_PG_PROJECTOR},
+    {"drop_segment",
+     "WITH origins AS (DELETE FROM log_segment_origins WHERE segment = $1::bigint) "
+     "DELETE FROM log_segments WHERE last_position = $1::bigint",
+     GS_PG_WRITER},
+    {"drop_segments_after",
+     "WITH origins AS (DELETE FROM log_segment_origins WHERE segment > $1::bigint) "
+     "DELETE FROM log_segments WHERE last_position > $1::bigint",
+     GS_PG_WRITER},
+    {"mark_lost", "INSERT INTO log_segments VALUES ($1::bigint, $2::bigint, '', '')", GS_PG_WRITER},
+    {"restore_lists",
+     "INSERT INTO event_versions (position, list) SELECT * FROM unnest($1::bigint[], $2::bytea[]) AS n(position, list) "
+     "WHERE position <= (SELECT position FROM projection) ON CONFLICT DO NOTHING",
+     GS_PG_WRITER},
+    /* The segments with the newest record of an origin that has no such row. The scan jumps from origin to origin. */
+    {"hidden_heads",
+     "WITH RECURSIVE tail AS ((SELECT origin, last_seq, segment FROM log_segment_origins ORDER BY origin DESC, "
+     "last_seq "
+     "DESC LIMIT 1) UNION ALL SELECT next.* FROM tail CROSS JOIN LATERAL (SELECT origin, last_seq, segment FROM "
+     "log_segment_origins WHERE origin < tail.origin ORDER BY origin DESC, last_seq DESC LIMIT 1) AS next) "
+     "SELECT DISTINCT segment FROM tail WHERE last_seq > coalesce((SELECT max(last_seq) FROM delta_log WHERE "
+     "origin = tail.origin), 0)",
+     GS_PG_WRITER},
+
+    {"next_segment", "SELECT first, last, is_stored::int::bigint FROM next_segment($1::bigint, $2::bigint = 1)",
+     GS_PG_PROJECTOR},
+    {"rows_between",
+     "SELECT " ROW_COLUMNS " FROM delta_log WHERE position BETWEEN $1::bigint AND $2::bigint ORDER BY position",
+     GS_PG_PROJECTOR},
+    {"lists_between",
+     "SELECT position, list FROM event_versions WHERE position BETWEEN $1::bigint AND $2::bigint ORDER BY position",
+     GS_PG_PROJECTOR},
+    /* If this transaction is lost, the rows are still there. */
+    {"begin_segment", "SELECT lock_segments($1::bigint), set_config('synchronous_commit', 'off', true)",
+     GS_PG_PROJECTOR},
+    {"check_unchanged", "SELECT check_unchanged($1, $2, $3)", GS_PG_PROJECTOR},
+    /* Deletes the rows from $1 to $2, except for the damaged ones in $3, and the newest of the log and of each origin.
+     * An origin's row that has stayed for that reason is deleted with the origin's next segment. */
+    {"drop_sealed",
+     "WITH own AS MATERIALIZED (SELECT origin, last_seq FROM log_segment_origins WHERE segment = $2::bigint), "
+     "lists AS (DELETE FROM event_versions WHERE position BETWEEN $1::bigint AND $2::bigint), "
+     "earlier AS (DELETE FROM delta_log WHERE position = ANY (ARRAY (SELECT (SELECT position FROM delta_log WHERE "
+     "origin = own.origin AND last_seq = o.last_seq AND position + 0 BETWEEN o.first_position AND o.segment) FROM own "
+     "CROSS JOIN LATERAL (SELECT * FROM log_segment_origins WHERE origin = own.origin AND last_seq < own.last_seq "
+     "ORDER BY last_seq DESC LIMIT 1) AS o))) "
+     "DELETE FROM delta_log WHERE position BETWEEN $1::bigint AND $2::bigint AND position <> ALL ($3::bigint[] || "
+     "(SELECT max(position) FROM delta_log) || ARRAY (SELECT (SELECT position FROM delta_log WHERE origin = own.origin "
+     "ORDER BY last_seq DESC LIMIT 1) FROM own))",
+     GS_PG_PROJECTOR},
+    /* Does nothing if the lists are no longer $4. */
+    {"replace_lists",
+     "WITH segment AS (UPDATE log_segments SET lists = $3::bytea WHERE last_position = $2::bigint AND lists = "
+     "$4::bytea RETURNING 1) DELETE FROM event_versions WHERE position BETWEEN $1::bigint AND $2::bigint AND "
+     "EXISTS (SELECT FROM segment)",
+     GS_PG_PROJECTOR},
     {NULL, NULL, 0},
 };
