@@ -183,6 +183,13 @@ void gs_history_hurry(struct gs_history_pool *pool) {
     pthread_mutex_unlock(&pool->lock);
 }
 
+uint64_t gs_history_indexed(struct gs_history_pool *pool) {
+    pthread_mutex_lock(&pool->lock);
+    const uint64_t position = pool->attached ? pool->store->projected : 0;
+    pthread_mutex_unlock(&pool->lock);
+    return position;
+}
+
 static bool is_projecting(struct gs_history_pool *pool, uint64_t position) {
     pthread_mutex_lock(&pool->lock);
     const bool is_behind = pool->attached && pool->store->methods->projects_apart && pool->store->projected < position;

@@ -60,6 +60,8 @@ void gs_history_use_feed(struct gs_history_pool *pool, struct gs_history_reader 
  * GS_ESTORE (there is no store), GS_EIO, GS_ECORRUPT. */
 int gs_history_follow(struct gs_history_pool *pool, struct gs_history_reader **ret_reader);
 void gs_history_hurry(struct gs_history_pool *pool);
+/* Returns a position that the store's index has reached, or 0. It does not access the store. */
+uint64_t gs_history_indexed(struct gs_history_pool *pool);
 
 /* Returns the generation of derived data (node/README.md). Read it before the data is derived. */
 uint64_t gs_history_generation(struct gs_history_pool *pool);

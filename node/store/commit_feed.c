@@ -1,8 +1,15 @@
 #include "node/store/commit_feed.h"
 
+#include "node/store/cache_budget.h"
+
 #include <string.h>
 
 enum { COMMIT_BYTES_MAX = 32 * 1024 * 1024 /* the analytics also take commits that are too large for the window */ };
+
+uint32_t gs_commit_feed_backlog_windows(void) {
+    const size_t windows = gs_cache_budget_share(COMMIT_BYTES_MAX) / GS_COMMIT_FEED_BYTES_MAX;
+    return windows > 1 ? (uint32_t)windows : 1;
+}
 
 void gs_fed_commits_free(struct gs_fed_commit *first) {
     while (first != NULL) {
@@ -131,8 +138,8 @@ static bool publish(struct gs_commit_feed *feed, struct gs_fed_commit *commit) {
     if (feed->window.after + feed->window.count + 1 == commit->position && bytes <= GS_COMMIT_FEED_BYTES_MAX) {
         add_to_window(feed, commit);
     }
-    const bool is_queued =
-        feed->has_consumer && !commit->lacks_priors && feed->bytes + bytes <= GS_COMMIT_FEED_BYTES_MAX;
+    const bool is_queued = feed->has_consumer && !commit->lacks_priors &&
+                           feed->bytes + bytes <= (size_t)gs_commit_feed_backlog_windows() * GS_COMMIT_FEED_BYTES_MAX;
     if (is_queued) {
         *(feed->last != NULL ? &feed->last->next : &feed->first) = commit;
         feed->last = commit;

@@ -15,7 +15,10 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-enum { GS_COMMIT_FEED_BYTES_MAX = 4 * 1024 * 1024 /* of each form */, GS_COMMIT_FEED_RECORDS_MAX = 4096 };
+enum { GS_COMMIT_FEED_BYTES_MAX = 4 * 1024 * 1024, GS_COMMIT_FEED_RECORDS_MAX = 4096 /* the limits of the window */ };
+
+/* Returns how many windows of commits may wait for late live streams: 8, or fewer with a small memory budget. */
+uint32_t gs_commit_feed_backlog_windows(void);
 
 struct gs_fed_record {
     struct gs_log_row row;

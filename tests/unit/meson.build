@@ -171,6 +171,7 @@ unit_tests = [
   ['event_cursor', files('test_event_cursor.c'), [history, test_batches]],
   ['http_connection', files('test_http_connection.c'), [http, fake_gateway]],
   ['cached_reader', files('test_cached_reader.c'), [service, runtime, core_fixture]],
+  ['late_listeners', files('test_late_listeners.c'), [service, runtime, core_fixture]],
   ['rebuilder', files('test_rebuilder.c'), [runtime]],
   ['pacing', files('test_pacing.c'), [runtime]],
   ['sql_states_job', files('test_sql_states_job.c'), [runtime]],

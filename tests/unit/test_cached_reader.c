@@ -2,6 +2,7 @@
 #include "node/core/log/priors.h"
 #include "node/service/live/cached_reader.h"
 #include "node/service/live/commit_cache.h"
+#include "node/store/cache_budget.h"
 #include "tests/unit/core_fixture.h"
 
 #include <stdlib.h>
@@ -230,15 +231,34 @@ static void test_evicted_records_that_are_not_indexed_are_never_skipped(void **s
     struct gs_history_reader *reader = fixture->reader;
     const uint64_t indexed = fixture->last - 1;
     uint64_t version = 0;
+    gs_cache_budget_set(64 << 20); /* the cache cannot extend its limits */
     for (int i = 0; i < GS_COMMIT_CACHE_RECORDS; i++) {
         write_to(fixture, "a");
         assert_int_equal(begin(fixture), fixture->last);
     }
+    gs_cache_budget_set(UINT64_MAX);
     assert_int_equal(reader->methods->version(reader, text_of("t"), text_of("b"), &version), GS_EIO);
     assert_int_equal(begin(fixture), indexed);
     index_all(fixture, fixture->lagging);
     write_to(fixture, "ab");
     compare_all(fixture);
+}
+
+static void test_the_version_before_a_cached_record_needs_no_store(void **state) {
+    struct fixture *fixture = *state;
+    static const uint64_t expected[] = {3, 5, 5, 6, 8};
+    const uint64_t first = fixture->last;
+    uint64_t version = 0;
+    write_to(fixture, "b");
+    write_to(fixture, "a");
+    write_to(fixture, "aba");
+    assert_int_equal(begin(fixture), first + 3);
+    for (uint32_t i = 0; i < sizeof expected / sizeof expected[0]; i++) {
+        assert_true(gs_cached_reader_version_before(fixture->reader, text_of("t"), text_of("a"), first + i, &version));
+        assert_int_equal(version, expected[i]);
+    }
+    assert_false(gs_cached_reader_version_before(fixture->reader, text_of("t"), text_of("a"), first - 1, &version));
+    assert_false(reads_store(fixture));
 }
 
 static void test_the_cache_does_not_outlive_its_store(void **state) {
@@ -256,6 +276,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_commits_of_several_regions_are_read_without_the_store, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_commit_without_priors_waits_for_the_index, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_evicted_records_that_are_not_indexed_are_never_skipped, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_the_version_before_a_cached_record_needs_no_store, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_the_cache_does_not_outlive_its_store, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,6 +11,7 @@ struct reader {
     struct gs_commit_feed *feed;
     struct gs_commit_cache cache;
     uint64_t next; /* gs_cached_reader_seek */
+    bool retains;  /* gs_cached_reader_retain */
 
     /* As of the last read transaction of the store. */
     struct gs_base base;
@@ -41,8 +42,10 @@ static void take_commits(struct reader *reader) {
         gs_commit_cache_clear(&reader->cache);
         reader->is_joined = false;
     }
+    const uint64_t unindexed = gs_history_indexed(reader->pool) + 1;
+    const uint64_t needed = reader->retains ? 0 : reader->next < unindexed ? reader->next : unindexed;
     for (const struct gs_fed_commit *commit = commits; commit != NULL; commit = commit->next) {
-        reader->is_joined = gs_commit_cache_add(&reader->cache, commit) == 0 && reader->is_joined;
+        reader->is_joined = gs_commit_cache_add(&reader->cache, commit, needed) == 0 && reader->is_joined;
     }
     gs_fed_commits_free(commits);
 }
@@ -267,6 +270,27 @@ struct gs_history_reader *gs_cached_reader_new(struct gs_history_pool *pool, str
 
 void gs_cached_reader_seek(struct gs_history_reader *history, uint64_t position) {
     reader_of(history)->next = position;
+}
+
+void gs_cached_reader_retain(struct gs_history_reader *history, bool retains) {
+    reader_of(history)->retains = retains;
+}
+
+bool gs_cached_reader_version_before(struct gs_history_reader *history, struct gs_slice type, struct gs_slice id,
+                                     uint64_t position, uint64_t *ret_version) {
+    const struct reader *reader = reader_of(history);
+    uint32_t high = 0;
+    const struct gs_history_entry *cached = cached_entries(reader, type, id, &high);
+    if (cached == NULL || position < reader->cache.first) {
+        return false;
+    }
+    for (uint32_t low = 0; low < high;) {
+        const uint32_t middle = low + ((high - low) / 2);
+        low = cached[middle].position < position ? middle + 1 : low;
+        high = cached[middle].position < position ? high : middle;
+    }
+    *ret_version = cached[0].version - 1 + high;
+    return true;
 }
 
 void gs_cached_reader_refresh(struct gs_history_reader *history) {

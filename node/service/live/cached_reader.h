@@ -20,6 +20,12 @@ struct gs_history_reader *gs_cached_reader_new(struct gs_history_pool *pool, str
 
 /* Makes the next transaction continue at `position`. It starts from the store if the cache has evicted that record. */
 void gs_cached_reader_seek(struct gs_history_reader *history, uint64_t position);
+/* While `retains` is true, the cache grows to its extended limits before it evicts a record. It always does so for
+ * records that are unread or that the store's index lacks. */
+void gs_cached_reader_retain(struct gs_history_reader *history, bool retains);
+/* Finds the version that the aggregate had before the record at `position`. Returns false if that needs the store. */
+bool gs_cached_reader_version_before(struct gs_history_reader *history, struct gs_slice type, struct gs_slice id,
+                                     uint64_t position, uint64_t *ret_version);
 /* Makes the next read transaction ask the store where the log ends, because the store can have commits that are not
  * cached yet. */
 void gs_cached_reader_refresh(struct gs_history_reader *history);

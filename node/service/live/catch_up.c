@@ -13,7 +13,8 @@ enum { NOTHING = 0, SENT = 1, FILTERED = 2 };
 enum { FILTERED_MAX = 256 /* changes that one call drops before other clients are served */ };
 
 void gs_live_query_settle(struct gs_live_query *query) {
-    query->behind = query->resumed = false;
+    gs_hub_set_behind(query, false);
+    query->resumed = false;
     gs_live_position_release(query->place);
     query->place = NULL;
     gs_live_progress_close(&query->progress);

@@ -39,8 +39,8 @@ static bool touches(const struct gs_tail *tail, const struct gs_change_ask *ask,
     struct gs_buffer text = {0};
     struct gs_arena arena = {0};
     struct gs_schema renames;
-    bool touched = ask->query->field_count == 0 || delta->erases ||
-                   gs_rename_table_find(gs_gateway_renames(tail->gateway), ask->type, &arena, &renames) != 0;
+    bool touched =
+        delta->erases || gs_rename_table_find(gs_gateway_renames(tail->gateway), ask->type, &arena, &renames) != 0;
     for (uint32_t i = 0; i < delta->count && !touched; i++) {
         if (gs_change_is_runner_up(&delta->changes[i], delta)) {
             continue;
@@ -55,27 +55,55 @@ static bool touches(const struct gs_tail *tail, const struct gs_change_ask *ask,
     return touched;
 }
 
-static void write_event(const struct gs_tail *tail, bool with_actor, struct gs_buffer *out) {
-    const struct gs_past_record *record = tail->cursor.record;
-    const struct gs_event *event = tail->cursor.event;
+struct listed_event {
+    const gs_origin *origin;
+    uint64_t seq;
+    struct gs_journal_event names;
+};
+
+static void write_event(const struct gs_tail *tail, const struct listed_event *event, bool with_actor,
+                        struct gs_buffer *out) {
     struct gs_namer namer = gs_past_namer(&tail->past);
     gs_json_object(out, NULL);
     gs_json_open_text(out, "eventId");
-    gs_past_shown_id_write(&tail->past, &record->head.origin, event->seq, out);
+    gs_past_shown_id_write(&tail->past, event->origin, event->seq, out);
     gs_json_close_text(out);
-    gs_json_slice(out, "eventType", event->event_type);
+    gs_json_slice(out, "eventType", event->names.type);
     if (with_actor) {
-        gs_json_slice(out, "actor", event->actor);
+        gs_json_slice(out, "actor", event->names.actor);
     }
     gs_json_open_text(out, "region");
-    namer.write(namer.context, &record->head.origin, out);
+    namer.write(namer.context, event->origin, out);
     gs_json_close_text(out);
     gs_json_end_object(out);
 }
 
+static bool is_known(const struct gs_live_query *query, const gs_origin *origin, uint64_t seq) {
+    const struct gs_origin_progress *heard = gs_live_progress_find(&query->progress, origin);
+    return heard != NULL && heard->passed >= seq;
+}
+
 bool gs_change_is_known(const struct gs_live_query *query, const struct gs_event_cursor *cursor) {
-    const struct gs_origin_progress *heard = gs_live_progress_find(&query->progress, &cursor->record->head.origin);
-    return heard != NULL && heard->passed >= cursor->event->seq;
+    return is_known(query, &cursor->record->head.origin, cursor->event->seq);
+}
+
+/* Moves the tail's cursor to the event, unless the journal has its names. `journal` may be NULL. */
+static int find_event(struct gs_tail *tail, const struct gs_journal *journal, const struct gs_change_ask *ask,
+                      const struct gs_history_entry *entry, struct listed_event *ret_event) {
+    const struct gs_journal_record *record = journal != NULL ? gs_journal_find(journal, entry->position) : NULL;
+    if (record != NULL && record->events != NULL && entry->event < record->event_count &&
+        journal->erased == gs_erased_generation(tail->reader->erased)) {
+        *ret_event =
+            (struct listed_event){&record->origin, record->first_seq + entry->event, record->events[entry->event]};
+        return 0;
+    }
+    struct gs_event_cursor *at = &tail->cursor;
+    const int error = gs_tail_check(tail, gs_event_cursor_visit(at, ask->type, ask->id, entry));
+    if (error == 0) {
+        *ret_event =
+            (struct listed_event){&at->record->head.origin, at->event->seq, {at->event->event_type, at->event->actor}};
+    }
+    return error;
 }
 
 /* A summary of a change's events. */
@@ -84,22 +112,25 @@ struct summary {
     bool touched;   /* an event has changed a requested field */
 };
 
-/* Names the events, oldest first; leaves the tail's cursor at the last one. */
-static int write_events(struct gs_tail *tail, const struct gs_change_ask *ask, const struct gs_history_entry *entries,
-                        uint32_t count, struct summary *summary, struct gs_buffer *out) {
-    struct gs_event_cursor *cursor = &tail->cursor;
+/* Names the events, oldest first. Leaves the tail's cursor at the last one, unless a state replaces its contents. */
+static int write_events(struct gs_tail *tail, const struct gs_journal *journal, const struct gs_change_ask *ask,
+                        const struct gs_history_entry *entries, uint32_t count, struct summary *summary,
+                        struct gs_buffer *out) {
+    const bool filters = ask->query->field_count > 0;
     gs_json_array(out, NULL);
     for (uint32_t i = count; i-- > 0;) {
-        int error = gs_tail_check(tail, gs_event_cursor_visit(cursor, ask->type, ask->id, &entries[i]));
+        const bool needs_contents = filters || (i == 0 && (ask->view == NULL || ask->is_deleted));
+        struct listed_event event;
+        int error = find_event(tail, needs_contents ? NULL : journal, ask, &entries[i], &event);
         if (error != 0) {
             return error;
         }
-        if (gs_change_is_known(ask->query, cursor)) {
+        if (is_known(ask->query, event.origin, event.seq)) {
             summary->known++;
             continue;
         }
-        summary->touched = summary->touched || touches(tail, ask, &cursor->change->delta);
-        write_event(tail, !ask->query->is_player, out);
+        summary->touched = summary->touched || !filters || touches(tail, ask, &tail->cursor.change->delta);
+        write_event(tail, &event, !ask->query->is_player, out);
     }
     gs_json_end_array(out);
     return out->failed;
@@ -241,7 +272,8 @@ static int write_content(struct gs_tail *tail, const struct gs_change_ask *ask, 
     return ask->view != NULL ? error : write_without_state(tail, ask, out);
 }
 
-int gs_change_write(struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out, bool *ret_wanted) {
+int gs_change_write(struct gs_tail *tail, const struct gs_journal *journal, const struct gs_change_ask *ask,
+                    struct gs_buffer *out, bool *ret_wanted) {
     struct gs_history_entry entries[GS_CHANGE_EVENTS_MAX];
     const struct gs_history_range range = {.first = ask->from + 1, .last = ask->to, .descending = true};
     struct gs_buffer events = {0};
@@ -255,7 +287,7 @@ int gs_change_write(struct gs_tail *tail, const struct gs_change_ask *ask, struc
     if (error == 0 && count == 0 && (ask->view == NULL || ask->view->version > ask->to) && ask->to != ask->from) {
         error = GS_EGONE;
     }
-    error = error == 0 ? write_events(tail, ask, entries, count, &summary, &events) : error;
+    error = error == 0 ? write_events(tail, journal, ask, entries, count, &summary, &events) : error;
     *ret_wanted = error == 0 && summary.touched;
     if (*ret_wanted) {
         error = write_content(tail, ask, out);

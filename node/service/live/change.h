@@ -44,6 +44,7 @@ void gs_change_write_document(struct gs_gateway *gateway, const struct gs_live_q
 /* Appends the JSON members of a "change" message, except its id and cursor. If the live query filters the change out,
  * sets `ret_wanted` to false instead. Returns GS_EGONE if retention has removed the events, GS_EBUSY if the caller must
  * retry shortly, or an error of the event cursor. */
-int gs_change_write(struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out, bool *ret_wanted);
+int gs_change_write(struct gs_tail *tail, const struct gs_journal *journal, const struct gs_change_ask *ask,
+                    struct gs_buffer *out, bool *ret_wanted);
 
 #endif

@@ -211,11 +211,23 @@ static int project(struct gs_commit_cache *cache, const struct gs_fed_commit *co
     return error;
 }
 
-int gs_commit_cache_add(struct gs_commit_cache *cache, const struct gs_fed_commit *commit) {
-    int error = cache->count > 0 && commit->position != cache->first + cache->count ? GS_ECORRUPT : 0;
-    if (cache->count >= GS_COMMIT_CACHE_RECORDS || cache->bytes >= GS_COMMIT_CACHE_BYTES) {
-        evict_down_to(cache, GS_COMMIT_CACHE_RECORDS / 2, GS_COMMIT_CACHE_BYTES / 2);
+static bool is_full(const struct gs_commit_cache *cache, uint32_t windows) {
+    return cache->count >= windows * GS_COMMIT_CACHE_RECORDS || cache->bytes >= (size_t)windows * GS_COMMIT_CACHE_BYTES;
+}
+
+/* An eviction visits every aggregate, so it waits until it can remove half of the records. */
+static void make_room(struct gs_commit_cache *cache, uint64_t needed) {
+    const uint32_t windows = gs_commit_feed_backlog_windows();
+    if (is_full(cache, windows)) {
+        evict_down_to(cache, windows * GS_COMMIT_CACHE_RECORDS / 2, (size_t)windows * GS_COMMIT_CACHE_BYTES / 2);
+    } else if (is_full(cache, 1) && needed >= cache->first + ((cache->count + 1) / 2)) {
+        evict_down_to(cache, cache->count / 2, SIZE_MAX);
     }
+}
+
+int gs_commit_cache_add(struct gs_commit_cache *cache, const struct gs_fed_commit *commit, uint64_t needed) {
+    int error = cache->count > 0 && commit->position != cache->first + cache->count ? GS_ECORRUPT : 0;
+    make_room(cache, needed);
     error = error == 0 ? attach_priors(cache, commit) : error;
     error = error == 0 ? project(cache, commit) : error;
     if (error != 0) {

@@ -2,7 +2,8 @@
  *
  * The records are consecutive. They are indexed by the same code as in the stores, starting from the versions and
  * vector clocks that the aggregates had before each commit (node/model/priors.h). When a limit is reached, the older
- * half is evicted. One thread owns a cache. */
+ * half is evicted. Records that are still needed extend the limits by gs_commit_feed_backlog_windows. One thread owns a
+ * cache. */
 #ifndef GS_NODE_SERVICE_LIVE_COMMIT_CACHE_H
 #define GS_NODE_SERVICE_LIVE_COMMIT_CACHE_H
 
@@ -39,8 +40,9 @@ void gs_commit_cache_clear(struct gs_commit_cache *cache);
 void gs_commit_cache_close(struct gs_commit_cache *cache);
 
 /* Copies a commit into the cache. Returns 0, GS_ENOMEM, or GS_ECORRUPT if its log positions or aggregate versions do
- * not directly follow the cached ones. An error clears the cache. */
-int gs_commit_cache_add(struct gs_commit_cache *cache, const struct gs_fed_commit *commit);
+ * not directly follow the cached ones. An error clears the cache. The records from position `needed` on are evicted
+ * only at the extended limits. */
+int gs_commit_cache_add(struct gs_commit_cache *cache, const struct gs_fed_commit *commit, uint64_t needed);
 
 /* Returns the log record at `position`, or NULL if it is not cached. The result is borrowed until the cache changes. */
 const struct gs_cached_record *gs_commit_cache_record(const struct gs_commit_cache *cache, uint64_t position);

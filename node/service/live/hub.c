@@ -4,6 +4,7 @@
 #include "node/runtime/gateway/followed.h"
 #include "node/runtime/gateway/news.h"
 #include "node/service/access/account.h"
+#include "node/service/live/cached_reader.h"
 #include "node/service/live/catch_up.h"
 #include "node/service/live/players.h"
 #include "node/service/live/views.h"
@@ -21,6 +22,7 @@ enum {
     FREQUENT_MS = 5,         /* commits that are closer together are read in batches */
     BATCH_MS = 10,           /* the batch interval, which saves wake-ups and merges the changes of busy aggregates */
     WAITING_MS = 5,          /* the polling interval for the core or other regions */
+    RETRIES_PER_MS = 16,     /* of waiting clients while the index lags, so that it gets the processor */
     UNAVAILABLE_MS = 100,    /* the polling interval for an unavailable store */
     DISTANT_MS = 200,        /* the polling interval for clients that wait for other regions */
     STALLED_ITERATIONS = 16, /* no views are published for a query that is behind and sends nothing for this long */
@@ -130,7 +132,13 @@ void gs_hub_watch(struct gs_hub *hub, struct gs_live_query *query) {
     gs_live_query_sort_selectors(query);
 }
 
+void gs_hub_set_behind(struct gs_live_query *query, bool behind) {
+    query->client->hub->behind_count += (uint32_t)behind - (uint32_t)query->behind;
+    query->behind = behind;
+}
+
 void gs_hub_unwatch(struct gs_live_query *query) {
+    gs_hub_set_behind(query, false);
     if (query->client->account != NULL) {
         gs_account_end_query(query->client->account, 0);
     }
@@ -172,7 +180,7 @@ void gs_client_reply(struct gs_client *client, const struct gs_buffer *message) 
 
 void gs_hub_fall_behind(struct gs_hub *hub, struct gs_live_query *query) {
     if (query->step == GS_STEP_FOLLOW && !query->behind) {
-        query->behind = true;
+        gs_hub_set_behind(query, true);
         query->served_iteration = hub->iterations;
         query->place = gs_live_position_retain(hub->head);
         hub->wake(query->client->owner);
@@ -184,27 +192,10 @@ static void mark(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct
     for (; selector != NULL; selector = selector->next) {
         if (selector->hash == hash && gs_selector_matches(selector, type, id)) {
             gs_hub_fall_behind(hub, selector->query);
-            request_views(hub, selector, hub->iterations - selector->query->served_iteration < STALLED_ITERATIONS);
+            const bool is_stalled = hub->iterations - selector->query->served_iteration >= STALLED_ITERATIONS;
+            request_views(hub, selector, !is_stalled || gs_hub_is_late(hub));
         }
     }
-}
-
-static int on_record(void *context) {
-    struct gs_hub *hub = context;
-    const struct gs_journal_record *summary = NULL;
-    int error = gs_journal_add(&hub->caches.journal, &hub->recent, &hub->tail.cursor, &summary);
-    for (uint32_t i = 0; error == 0 && i < summary->change_count; i++) {
-        const struct gs_journal_change *change = &summary->changes[i];
-        if (change->is_foreign) {
-            continue;
-        }
-        error =
-            gs_recent_note(&hub->recent, change->hash, change->type, change->id, summary->position, change->version);
-        error = error != 0 ? error : gs_hiding_note(hub, change);
-        mark(hub, change->hash, change->type, change->id);
-        mark(hub, change->type_hash, change->type, change->id);
-    }
-    return error;
 }
 
 static int move_head(struct gs_hub *hub) {
@@ -221,6 +212,27 @@ static int move_head(struct gs_hub *hub) {
     gs_live_position_release(hub->head);
     hub->head = head;
     return 0;
+}
+
+static int on_record(void *context) {
+    struct gs_hub *hub = context;
+    const struct gs_journal_record *summary = NULL;
+    const bool is_late = gs_hub_is_late(hub);
+    int error = is_late && hub->head->position <= hub->tail.position ? move_head(hub) : 0; /* it shortens the scans */
+    error =
+        error != 0 ? error : gs_journal_add(&hub->caches.journal, &hub->recent, &hub->tail.cursor, is_late, &summary);
+    for (uint32_t i = 0; error == 0 && i < summary->change_count; i++) {
+        const struct gs_journal_change *change = &summary->changes[i];
+        if (change->is_foreign) {
+            continue;
+        }
+        error =
+            gs_recent_note(&hub->recent, change->hash, change->type, change->id, summary->position, change->version);
+        error = error != 0 ? error : gs_hiding_note(hub, change);
+        mark(hub, change->hash, change->type, change->id);
+        mark(hub, change->type_hash, change->type, change->id);
+    }
+    return error;
 }
 
 /* Volatile changes may have been missed, so live queries with volatile states must receive them again. */
@@ -326,6 +338,8 @@ static bool poll_distant(struct gs_hub *hub, uint64_t now_ms) {
 
 /* Begins a read transaction on the current log, which may have been replaced. */
 static int begin_read(struct gs_hub *hub) {
+    gs_journal_follow_erasures(&hub->caches.journal, gs_erased_generation(hub->tail.reader->erased));
+    gs_cached_reader_retain(hub->tail.reader, gs_hub_is_late(hub));
     int error = gs_tail_begin_read(&hub->tail);
     if (error == 0 && hub->idle && hub->tail.last - hub->tail.position > IDLE_RECORDS) {
         hub->tail.begun = false;
@@ -391,7 +405,11 @@ uint32_t gs_hub_iterate(struct gs_hub *hub) {
     }
     error = error == 0 ? read_on(hub, &more) : error;
     bool waiting = hub->waiting > 0;
-    if (hub->tail.position != position || now_ms - hub->woken_ms >= WAITING_MS) {
+    const bool lacks_index =
+        (more && hub->tail.position >= hub->tail.indexed) || (waiting && gs_tail_is_ahead_of_index(&hub->tail));
+    const uint64_t paused_ms = now_ms - hub->woken_ms;
+    if ((hub->tail.position != position || paused_ms >= WAITING_MS) &&
+        (!lacks_index || paused_ms >= hub->waiting / RETRIES_PER_MS)) {
         hub->woken_ms = now_ms;
         wake_waiting(hub, GS_WAITS_A_MOMENT);
     }
@@ -399,7 +417,7 @@ uint32_t gs_hub_iterate(struct gs_hub *hub) {
     if (error != 0) {
         return UNAVAILABLE_MS;
     }
-    if ((more && hub->tail.position >= hub->tail.indexed) || (waiting && gs_tail_is_ahead_of_index(&hub->tail))) {
+    if (lacks_index) {
         return hurry(hub, now_ms);
     }
     if (commits_are_frequent(hub, hub->tail.position - position, now_ms) && !more && !waiting) {

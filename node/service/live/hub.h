@@ -29,7 +29,8 @@ enum {
     GS_ORDERED_CHANGES_MAX = 16, /* up to this backlog, only adjacent changes are merged */
     /* A live query with aggregate patterns is reset instead of resumed if it would have to scan more than this many log
      * records that are older than the hub's table of recent changes. */
-    GS_PAST_RECORDS_READ = 200000
+    GS_PAST_RECORDS_READ = 200000,
+    GS_LATE_QUERIES = 64 /* see gs_hub_is_late */
 };
 
 struct gs_client {
@@ -71,6 +72,7 @@ struct gs_hub {
     uint32_t watcher_count;
     struct gs_client *clients;
     uint32_t client_count;
+    uint32_t behind_count; /* the number of live queries that are behind */
     uint64_t iterations;
     /* the count of change notifications just before gs_hub_iterate last read the end of the log successfully */
     uint64_t iteration_news;
@@ -120,6 +122,14 @@ uint32_t gs_hub_iterate(struct gs_hub *hub);
  * connection must be closed, and the client resumes from its cursor. */
 int gs_hub_next(struct gs_hub *hub, struct gs_client *client, struct gs_buffer *out);
 
+/* Returns true if so many live queries are behind that a read of the store or the core for each would deepen an
+ * overload. The hub then keeps in memory what their messages need: records, views and the names of events. */
+static inline bool gs_hub_is_late(const struct gs_hub *hub) {
+    return hub->behind_count >= GS_LATE_QUERIES;
+}
+
+/* Sets `query->behind`. Only this function may change it. */
+void gs_hub_set_behind(struct gs_live_query *query, bool behind);
 /* Marks the live query as possibly having unsent changes, and wakes its client. */
 void gs_hub_fall_behind(struct gs_hub *hub, struct gs_live_query *query);
 

@@ -19,17 +19,34 @@ void gs_journal_close(struct gs_journal *journal) {
     *journal = (struct gs_journal){0};
 }
 
+void gs_journal_follow_erasures(struct gs_journal *journal, uint64_t generation) {
+    if (journal->erased == generation) {
+        return;
+    }
+    for (uint32_t slot = 0; journal->has_events && slot < GS_JOURNAL_RECORDS_MAX; slot++) {
+        if (journal->records[slot] != NULL && journal->records[slot]->events != NULL) {
+            evict(journal, slot);
+        }
+    }
+    journal->has_events = false;
+    journal->erased = generation;
+}
+
 const struct gs_journal_record *gs_journal_find(const struct gs_journal *journal, uint64_t position) {
     const struct gs_journal_record *record =
         journal->records != NULL ? journal->records[position % GS_JOURNAL_RECORDS_MAX] : NULL;
     return record != NULL && record->position == position ? record : NULL;
 }
 
-/* A summary with room for the changes and, after them, their names. NULL when out of memory. */
-static struct gs_journal_record *allocate(const struct gs_past_record *record) {
+/* A summary with room for the changes, the events and then their names. NULL when out of memory. */
+static struct gs_journal_record *allocate(const struct gs_past_record *record, bool with_events) {
     uint32_t count = 0;
     size_t bytes = sizeof(struct gs_journal_record);
     for (uint32_t i = 0; i < record->head.count; i++) {
+        if (with_events) {
+            bytes +=
+                sizeof(struct gs_journal_event) + record->events[i].event_type.length + record->events[i].actor.length;
+        }
         for (uint32_t j = 0; j < record->events[i].change_count; j++, count++) {
             const struct gs_event_change *change = &record->events[i].changes[j];
             bytes += sizeof(struct gs_journal_change) + change->aggregate_type.length + change->aggregate_id.length;
@@ -45,12 +62,15 @@ static struct gs_journal_record *allocate(const struct gs_past_record *record) {
                                               .event_count = record->head.count,
                                               .change_count = count,
                                               .bytes = bytes};
+        summary->events = with_events ? (struct gs_journal_event *)(summary->changes + count) : NULL;
     }
     return summary;
 }
 
 static struct gs_slice copy_name(uint8_t **names, struct gs_slice name) {
-    memcpy(*names, name.bytes, name.length);
+    if (name.length > 0) {
+        memcpy(*names, name.bytes, name.length);
+    }
     *names += name.length;
     return gs_slice_make(*names - name.length, name.length);
 }
@@ -67,9 +87,14 @@ static int fill(struct gs_journal_record *summary, const struct gs_recent *recen
     struct gs_slice versions = gs_slice_make(record->versions.bytes, record->versions.length);
     struct gs_version_vector vector = {0};
     struct gs_journal_change *next = summary->changes;
-    uint8_t *names = (uint8_t *)(summary->changes + summary->change_count);
+    uint8_t *names = summary->events != NULL ? (uint8_t *)(summary->events + summary->event_count)
+                                             : (uint8_t *)(summary->changes + summary->change_count);
     int error = 0;
     for (uint32_t i = 0; i < record->head.count && error == 0; i++) {
+        if (summary->events != NULL) {
+            summary->events[i].type = copy_name(&names, record->events[i].event_type);
+            summary->events[i].actor = copy_name(&names, record->events[i].actor);
+        }
         for (uint32_t j = 0; j < record->events[i].change_count && error == 0; j++, next++) {
             const struct gs_event_change *change = &record->events[i].changes[j];
             *next =
@@ -87,13 +112,13 @@ static int fill(struct gs_journal_record *summary, const struct gs_recent *recen
 }
 
 int gs_journal_add(struct gs_journal *journal, const struct gs_recent *recent, const struct gs_event_cursor *cursor,
-                   const struct gs_journal_record **ret_summary) {
+                   bool with_events, const struct gs_journal_record **ret_summary) {
     const struct gs_past_record *record = cursor->record;
     if (journal->records == NULL) {
         journal->records =
             (struct gs_journal_record **)calloc(GS_JOURNAL_RECORDS_MAX, sizeof(struct gs_journal_record *));
     }
-    struct gs_journal_record *summary = journal->records != NULL ? allocate(record) : NULL;
+    struct gs_journal_record *summary = journal->records != NULL ? allocate(record, with_events) : NULL;
     int error = summary != NULL ? fill(summary, recent, cursor) : GS_ENOMEM;
     if (error != 0) {
         free(summary);
@@ -107,6 +132,7 @@ int gs_journal_add(struct gs_journal *journal, const struct gs_recent *recent, c
     }
     journal->records[slot] = summary;
     journal->bytes += summary->bytes;
+    journal->has_events = journal->has_events || with_events;
     *ret_summary = summary;
     return 0;
 }

@@ -22,13 +22,19 @@ struct gs_journal_change {
     bool is_foreign;          /* the aggregate belongs to another shard, so no live query receives the change */
 };
 
+/* What a change message says about an event. Both names point into the enclosing gs_journal_record. */
+struct gs_journal_event {
+    struct gs_slice type, actor;
+};
+
 struct gs_journal_record {
     uint64_t position;
     gs_origin origin;
     uint64_t first_seq;
     uint32_t prefix, previous_prefix; /* gs_cursor_prefix of this batch, and of its origin's preceding one */
     uint32_t event_count, change_count;
-    size_t bytes; /* the size of this allocation */
+    size_t bytes;                    /* the size of this allocation */
+    struct gs_journal_event *events; /* in this allocation, or NULL */
     struct gs_journal_change changes[];
 };
 
@@ -44,10 +50,15 @@ void gs_journal_name_copy(const struct gs_journal_change *change, struct gs_jour
 struct gs_journal {
     struct gs_journal_record **records; /* by position, modulo GS_JOURNAL_RECORDS_MAX */
     size_t bytes;
-    uint32_t hand; /* the slot at which eviction continues */
+    uint32_t hand;   /* the slot at which eviction continues */
+    bool has_events; /* some summaries may have `events` */
+    uint64_t erased; /* no `events` are older than this gs_erased_generation */
 };
 
 void gs_journal_close(struct gs_journal *journal);
+
+/* Evicts the summaries with `events` if the gs_erased_generation has changed, because they may name erased actors. */
+void gs_journal_follow_erasures(struct gs_journal *journal, uint64_t generation);
 
 /* Returns the summary of the changes in the log record at `position`, or NULL if it is not cached. The result is
  * borrowed until the next gs_journal_add. */
@@ -57,6 +68,6 @@ const struct gs_journal_record *gs_journal_find(const struct gs_journal *journal
  * `ret_summary` is borrowed until the next call. Returns 0, GS_ENOMEM, or a decoding error if the record's list of
  * versions is damaged. */
 int gs_journal_add(struct gs_journal *journal, const struct gs_recent *recent, const struct gs_event_cursor *cursor,
-                   const struct gs_journal_record **ret_summary);
+                   bool with_events, const struct gs_journal_record **ret_summary);
 
 #endif

@@ -64,6 +64,17 @@ static void raise_passed(struct gs_origin_progress *entry, uint64_t seq, uint32_
     }
 }
 
+int gs_live_progress_pass_heads(struct gs_live_progress *progress, const struct gs_causal_head *heads, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++) {
+        struct gs_origin_progress *entry = gs_live_progress_add(progress, &heads[i].origin);
+        if (entry == NULL) {
+            return GS_ENOMEM;
+        }
+        raise_passed(entry, heads[i].seq, heads[i].prefix);
+    }
+    return 0;
+}
+
 void gs_live_progress_skip(struct gs_live_progress *progress, uint64_t position) {
     progress->position = position;
     progress->event = progress->index = 0;

@@ -58,6 +58,8 @@ bool gs_live_progress_has(const struct gs_live_progress *progress, const struct 
 /* Marks the changes of `record` before `index` as sent or skipped. `record` must be the one at progress->position. If
  * no change remains, the progress moves to the next record. Returns 0 or GS_ENOMEM. */
 int gs_live_progress_pass(struct gs_live_progress *progress, const struct gs_journal_record *record, uint32_t index);
+/* Marks each origin's events up to its head as sent or skipped. Returns 0 or GS_ENOMEM. */
+int gs_live_progress_pass_heads(struct gs_live_progress *progress, const struct gs_causal_head *heads, uint32_t count);
 /* Advances the progress to the beginning of the log record at `position`. */
 void gs_live_progress_skip(struct gs_live_progress *progress, uint64_t position);
 

@@ -151,6 +151,7 @@ int gs_resume_from_place(struct gs_hub *hub, struct gs_live_query *query) {
     int error = gs_cursor_parse(gs_slice_make(place->cursor, place->length), hub->scratch) ? 0 : GS_EFORMAT;
     error = error == 0 ? begin_progress(&query->progress, hub->scratch, place->position, 0) : error;
     if (error == 0) {
+        query->progress.skip_at = place->position + 1; /* the first record usually has the change */
         query->unlogged_tick = place->tick;
         gs_live_position_release(place);
         query->place = NULL;
@@ -273,7 +274,8 @@ static int follow(struct gs_hub *hub, struct gs_live_query *query, uint64_t posi
     query->page_after[annex.after.length] = '\0';
     query->page_selector = annex.selector;
     query->step = in_snapshot ? GS_STEP_SNAPSHOT : GS_STEP_FOLLOW;
-    query->behind = query->resumed = true;
+    gs_hub_set_behind(query, true);
+    query->resumed = true;
     gs_live_query_note_ahead(query, hub->iterations); /* the token may cover events that the hub has not read */
     free(query->since);
     query->since = NULL;

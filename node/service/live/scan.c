@@ -1,6 +1,7 @@
 #include "node/service/live/scan.h"
 
 #include "node/history/locate.h"
+#include "node/service/live/cached_reader.h"
 
 enum {
     /* Work is counted in changes of cached summaries that were compared. */
@@ -43,7 +44,9 @@ static int load(struct gs_scan *scan, uint64_t position, const struct gs_journal
         return 0;
     }
     int error = gs_tail_check(&hub->tail, gs_event_cursor_seek(&hub->tail.cursor, position, 0));
-    error = error == 0 ? gs_journal_add(&hub->caches.journal, &hub->recent, &hub->tail.cursor, ret_summary) : error;
+    error = error == 0 ? gs_journal_add(&hub->caches.journal, &hub->recent, &hub->tail.cursor, gs_hub_is_late(hub),
+                                        ret_summary)
+                       : error;
     scan->work += error == 0 ? (uint64_t)(*ret_summary)->change_count * RECORD_WORK : 0;
     return error;
 }
@@ -75,6 +78,12 @@ static void add_name(struct names *names, uint64_t hash, struct gs_slice type, s
     }
 }
 
+/* Returns true if a state or a merged change has covered the aggregate's newest change, outside a merge window. */
+static bool is_sent(const struct gs_scan *scan, const struct gs_recent_item *item) {
+    const struct gs_shown_item *shown = gs_shown_find(&scan->query->shown, item->hash);
+    return shown != NULL && shown->version >= item->version && scan->progress->window_end == 0;
+}
+
 static void find_names(struct gs_scan *scan, struct names *names) {
     const struct gs_live_query *query = scan->query;
     const struct gs_recent *recent = &scan->hub->recent;
@@ -85,7 +94,7 @@ static void find_names(struct gs_scan *scan, struct names *names) {
     for (uint32_t i = 0; !query->has_patterns && i < query->selector_count; i++) {
         const struct gs_selector *selector = &query->selectors[i];
         const struct gs_recent_item *item = gs_recent_find(recent, selector->hash, selector->type, selector->id);
-        if (!reaches || (item != NULL && item->changed > tick)) {
+        if (!reaches || (item != NULL && item->changed > tick && !is_sent(scan, item))) {
             add_name(names, selector->hash, selector->type, selector->id);
         }
     }
@@ -109,7 +118,8 @@ static int find_next_change(struct gs_scan *scan, const struct name *name, uint6
     uint64_t version = 0;
     scan->work += STORE_WORK;
     int error = reader->methods->version(reader, name->type, name->id, &newest);
-    if (error == 0 && newest > 0) {
+    if (error == 0 && newest > 0 &&
+        !gs_cached_reader_version_before(reader, name->type, name->id, progress->position, &version)) {
         error = gs_locate_before(reader, name->type, name->id, progress->position, 0, newest, &version);
     }
     if (shown != NULL && shown->version > version && (progress->window_end == 0 || is_in_window(progress, shown))) {
@@ -144,6 +154,10 @@ static int skip_records(struct gs_scan *scan) {
     int error = 0;
     for (uint32_t i = 0; i < names.count && error == 0 && end > progress->position; i++) {
         error = find_next_change(scan, &names.items[i], &end);
+    }
+    const struct gs_tail *tail = &scan->hub->tail;
+    if (error == 0 && end > tail->position && progress->window_end == 0) {
+        error = gs_live_progress_pass_heads(progress, tail->heads, tail->head_count);
     }
     if (error == 0 && end > progress->position) {
         gs_live_progress_skip(progress, end);

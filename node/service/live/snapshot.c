@@ -199,7 +199,7 @@ static int begin_snapshot(struct gs_hub *hub, struct gs_live_query *query) {
     if (error != 0) {
         return error;
     }
-    query->behind = true;
+    gs_hub_set_behind(query, true);
     query->place = gs_live_position_retain(hub->head);
     query->page_selector = 0;
     query->page_after[0] = '\0';

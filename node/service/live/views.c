@@ -310,7 +310,7 @@ int gs_hub_change_text(struct gs_hub *hub, const struct gs_change_ask *ask, stru
         return out->failed;
     }
     size_t begin = out->length;
-    int error = gs_change_write(&hub->tail, ask, out, ret_wanted);
+    int error = gs_change_write(&hub->tail, &hub->caches.journal, ask, out, ret_wanted);
     if (error == 0 && shared && out->length - begin <= TEXT_MAX && may_have_other_listeners(hub, ask)) {
         gs_buffer_close(&slot->text);
         *slot = (struct text_slot){.key = key, .from = ask->from, .to = ask->to};
