@@ -20,6 +20,7 @@ struct gs_news {
     bool lost;
     struct gs_followed *followed;
     struct gs_buffer reader_changes;
+    atomic_bool has_reader_changes; /* the hub asks for each message, and must not delay the loop by taking the lock */
     _Atomic uint64_t volatile_loss_count;
     struct watch_list watches[WATCH_LISTS];
     struct gs_commit_feed commits;
@@ -190,6 +191,7 @@ void gs_news_add_reader_changes(struct gs_news *news, const struct gs_buffer *ch
     struct gs_reader reader;
     gs_reader_init(&reader, changes->bytes, changes->length);
     pthread_mutex_lock(&news->lock);
+    atomic_store(&news->has_reader_changes, true);
     while (gs_reader_change_read(&reader, &change)) {
         (change.id.length > 0 ? record_loss : record_rule_change)(news, &change);
         if (change.is_loss && change.is_volatile) {
@@ -214,7 +216,11 @@ uint64_t gs_news_volatile_loss_count(struct gs_news *news) {
 }
 
 struct gs_buffer gs_news_take_reader_changes(struct gs_news *news) {
+    if (!atomic_load(&news->has_reader_changes)) {
+        return (struct gs_buffer){0};
+    }
     pthread_mutex_lock(&news->lock);
+    atomic_store(&news->has_reader_changes, false);
     const struct gs_buffer changes = news->reader_changes;
     news->reader_changes = (struct gs_buffer){0};
     pthread_mutex_unlock(&news->lock);

@@ -18,6 +18,7 @@ enum {
     BATCH_MESSAGES = 16, /* received or built for one listener, before the others are served */
     BATCH_BYTES = 16384, /* a batch ends with the message that exceeds this */
     SERVED_MAX = 256,    /* listeners between two checks for new work */
+    NOTIFY_EVERY = 16,   /* listeners whose messages share a wake-up of the front */
     REST_MS = 50         /* the idle time after which the hub's read transaction ends */
 };
 
@@ -80,6 +81,7 @@ struct gs_listeners {
     TAILQ_HEAD(, gs_listener) deferred;    /* players whose changes wait for their budgets */
     uint64_t turn_ms, rest_ms, recheck_ms; /* monotonic: when each is due; 0: not scheduled */
     struct gs_buffer json;
+    bool must_notify; /* the front has not been told about `ready` */
 };
 
 static void free_input(struct input *input) {
@@ -224,9 +226,7 @@ static void publish(struct gs_listener *listener, struct gs_outbox *batch) {
     if (!listener->closed && !listener->is_ready) {
         listener->is_ready = true;
         TAILQ_INSERT_TAIL(&all->ready, listener, of_ready);
-        if (!atomic_exchange(&all->has_ready, true)) {
-            all->notify(all->context);
-        }
+        all->must_notify = !atomic_exchange(&all->has_ready, true) || all->must_notify;
     }
     pthread_mutex_unlock(&all->lock);
 }
@@ -254,8 +254,16 @@ static void serve(struct gs_listener *listener) {
     }
 }
 
+/* The front outranks this thread, and can take its processor at once. The lock must therefore not be held. */
+static void notify_front(struct gs_listeners *all) {
+    if (all->must_notify && atomic_load(&all->has_ready)) {
+        all->notify(all->context);
+    }
+    all->must_notify = false;
+}
+
 static void serve_due(struct gs_listeners *all) {
-    for (int i = 0; i < SERVED_MAX && !STAILQ_EMPTY(&all->due); i++) {
+    for (int i = 1; i <= SERVED_MAX && !STAILQ_EMPTY(&all->due); i++) {
         struct gs_listener *listener = STAILQ_FIRST(&all->due);
         STAILQ_REMOVE_HEAD(&all->due, of_due);
         listener->is_due = false;
@@ -264,7 +272,11 @@ static void serve_due(struct gs_listeners *all) {
         } else {
             serve(listener);
         }
+        if (i % NOTIFY_EVERY == 0) {
+            notify_front(all);
+        }
     }
+    notify_front(all);
 }
 
 /* A scheduled iteration is not brought forward, because the hub has chosen its time. */
