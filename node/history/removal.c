@@ -5,6 +5,7 @@
 
 enum {
     ENTRIES_AT_ONCE = 256,
+    EMPTY_RECORDS_MAX = 64,
     READS_MAX = 1024, /* of one step, so that its read transaction is short */
     READ_BYTES_MAX = 4 * 1024 * 1024,
     REWRITES_MAX = 32, /* of one step, because commits wait while the store writes them */
@@ -57,13 +58,49 @@ static int strip(struct step *step, uint64_t position) {
     return step->rewrites->failed;
 }
 
+/* Looks for the index entry of a record's first change, given its version list. GS_ENOTFOUND if there is none. */
+static int find_first_entry(struct step *step, uint64_t position, struct gs_slice list) {
+    struct gs_located found = {.bytes = &step->record};
+    struct gs_arena arena = {0};
+    struct gs_event *events = NULL;
+    struct gs_history_entry entry = {0};
+    uint64_t version = 0;
+    int error = gs_version_number_read(&list, &version);
+    error = error != 0 ? error : gs_locate_record(step->reader, position, &found);
+    error = error != 0 ? error : gs_batch_decode(&found.head, &arena, &events);
+    uint32_t i = 0;
+    while (error == 0 && i < found.head.count && events[i].change_count == 0) {
+        i++;
+    }
+    if (error == 0 && i < found.head.count) {
+        error = gs_locate_version(step->reader, events[i].changes[0].aggregate_type, events[i].changes[0].aggregate_id,
+                                  (struct gs_history_range){.first = version, .last = version}, &entry);
+    }
+    gs_arena_close(&arena);
+    return error == 0 && entry.position != position ? GS_ENOTFOUND : error;
+}
+
+/* Whether the index certainly lists the first change after the base. This takes a few lookups, whereas `entries_from`
+ * may read a month. */
+static bool lists_first_change(struct step *step) {
+    struct gs_buffer list = {0};
+    uint64_t position = step->base.position;
+    int error = 0;
+    while (error == 0 && list.length == 0 && position < step->base.position + EMPTY_RECORDS_MAX) {
+        error = step->reader->methods->versions(step->reader, ++position, &list);
+    }
+    const bool is_listed = error == 0 && find_first_entry(step, position, gs_slice_make(list.bytes, list.length)) == 0;
+    gs_buffer_close(&list);
+    return is_listed;
+}
+
 /* The position from which the index lists all records, unless an operator has dropped a month after an older one. */
 static int find_index_start(struct step *step, uint64_t *ret_position) {
     const struct gs_history_methods *methods = step->reader->methods;
     struct gs_located first = {0};
     uint64_t from = 0;
     int error = 0;
-    if (methods->entries_from != NULL) {
+    if (methods->entries_from != NULL && !lists_first_change(step)) {
         error = gs_locate_record(step->reader, step->base.position + 1, &first);
         error = error != 0 ? error : methods->entries_from(step->reader, first.head.clock_last, &from);
     }

@@ -94,6 +94,14 @@ static const uint8_t *find_nul_escape(const uint8_t *at, const uint8_t *end) {
     return NULL;
 }
 
+void gs_pg_replace_nul_escapes(struct gs_buffer *json) {
+    static const uint8_t digits[] = {'f', 'f', 'f', 'd'};
+    const uint8_t *at = json->bytes;
+    while (json->length > 0 && (at = find_nul_escape(at, json->bytes + json->length)) != NULL) {
+        memcpy(json->bytes + (at - json->bytes) + 2, digits, sizeof digits);
+    }
+}
+
 void gs_pg_put_json(struct gs_buffer *out, struct gs_slice json) {
     const size_t start = out->length;
     gs_pg_put(out, 0, 4);

@@ -27,6 +27,8 @@ void gs_pg_put_null(struct gs_buffer *out);
 void gs_pg_put_text(struct gs_buffer *out, struct gs_slice text);
 /* jsonb, of JSON text that gs_json_write made. The same holds for "\u0000". */
 void gs_pg_put_json(struct gs_buffer *out, struct gs_slice json);
+/* Replaces each "\u0000" in such a text with "\ufffd". */
+void gs_pg_replace_nul_escapes(struct gs_buffer *json);
 /* timestamptz, of milliseconds since 1970. */
 void gs_pg_put_time(struct gs_buffer *out, uint64_t ms);
 

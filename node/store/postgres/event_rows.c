@@ -1,16 +1,16 @@
 #include "node/model/render/event_changes.h"
 #include "node/store/index/projection.h"
 #include "node/store/postgres/copy.h"
-#include "node/store/postgres/packed_ops.h"
 #include "node/store/postgres/project.h"
 
 #include <globalstate/json.h>
 
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-enum { EVENT_COLUMNS = 17, KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1, MS_PER_SECOND = 1000 };
+enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1, MS_PER_SECOND = 1000 };
 
 /* What the projection said of one change of the record under way. */
 struct change {
@@ -34,13 +34,39 @@ static struct gs_slice key_of(struct gs_slice type, struct gs_slice id, uint8_t 
     return gs_slice_make(bytes, type.length + 1 + id.length);
 }
 
-int gs_pg_slice_know(struct gs_pg_slice *slice, struct gs_slice type, struct gs_slice id, uint64_t number,
-                     uint64_t version, struct gs_slice vector) {
+static struct known *find_known(const struct gs_pg_projector *projector, struct gs_slice type, struct gs_slice id) {
+    uint8_t bytes[KEY_BYTES_MAX];
+    return (struct known *)gs_table_find(&projector->aggregates, key_of(type, id, bytes));
+}
+
+bool gs_pg_knows_aggregate(const struct gs_pg_projector *projector, struct gs_slice type, struct gs_slice id) {
+    return find_known(projector, type, id) != NULL;
+}
+
+void gs_pg_forget_aggregates(struct gs_pg_projector *projector) {
+    struct gs_table_entry *entry = gs_table_next(&projector->aggregates, NULL);
+    while (entry != NULL) {
+        struct gs_table_entry *next = gs_table_next(&projector->aggregates, entry);
+        free(entry);
+        entry = next;
+    }
+    gs_table_close(&projector->aggregates);
+    projector->aggregates = (struct gs_table){0};
+    randombytes_buf(projector->aggregates.secret, sizeof projector->aggregates.secret);
+}
+
+int gs_pg_know_aggregate(struct gs_pg_projector *projector, struct gs_slice type, struct gs_slice id, uint64_t number,
+                         uint64_t version, struct gs_slice vector) {
     uint8_t bytes[KEY_BYTES_MAX];
     if (type.length > GS_ID_BYTES_MAX || id.length > GS_ID_BYTES_MAX) {
         return GS_ECORRUPT;
     }
     struct gs_slice key = key_of(type, id, bytes);
+    struct gs_table_entry *earlier = gs_table_find(&projector->aggregates, key);
+    if (earlier != NULL) {
+        gs_table_remove(&projector->aggregates, earlier);
+        free(earlier);
+    }
     struct known *known = malloc(sizeof *known + key.length + vector.length);
     if (known == NULL) {
         return GS_ENOMEM;
@@ -50,7 +76,7 @@ int gs_pg_slice_know(struct gs_pg_slice *slice, struct gs_slice type, struct gs_
     memcpy(known->bytes, key.bytes, key.length);
     memcpy(known->bytes + key.length, vector.bytes, vector.length);
     known->entry.key = gs_slice_make(known->bytes, key.length);
-    if (gs_table_insert(&slice->aggregates, &known->entry) != 0) {
+    if (gs_table_insert(&projector->aggregates, &known->entry) != 0) {
         free(known);
         return GS_ENOMEM;
     }
@@ -71,8 +97,7 @@ void gs_pg_put_aggregate(struct gs_pg_slice *slice, uint64_t number, struct gs_s
 static int load(void *context, struct gs_slice type, struct gs_slice id, uint64_t *ret_number, uint64_t *ret_version,
                 struct gs_version_vector *ret_vector) {
     struct gs_pg_slice *slice = context;
-    uint8_t bytes[KEY_BYTES_MAX];
-    const struct known *known = (struct known *)gs_table_find(&slice->aggregates, key_of(type, id, bytes));
+    const struct known *known = find_known(slice->projector, type, id);
     if (known != NULL) {
         struct gs_slice vector = gs_slice_make(known->bytes + known->key_length, known->vector_length);
         *ret_number = known->number;
@@ -151,92 +176,73 @@ int gs_pg_month_of(uint64_t ms, int *ret_month) {
     return 0;
 }
 
-/* Its month's partition is needed. */
-static int note_month(struct gs_pg_slice *slice, uint64_t ms) {
-    int month = 0;
-    int error = gs_pg_month_of(ms, &month);
-    if (error != 0) {
-        return error;
-    }
-    if (!gs_pg_has_month(&slice->months, month)) {
-        gs_buffer_append(&slice->months, &month, sizeof month);
-    }
-    return slice->months.failed;
+/* Years are counted from March, so that a leap day comes last. 1970 began on day 719,468. */
+uint64_t gs_pg_month_start(int month) {
+    const uint64_t year = (uint64_t)(month - 2) / 12;
+    const uint64_t day_of_year = (153 * ((uint64_t)(month - 2) % 12) + 2) / 5;
+    const uint64_t day = 365 * year + year / 4 - year / 100 + year / 400 + day_of_year;
+    return (day - 719468) * 24 * 3600 * MS_PER_SECOND;
 }
 
-static void put_vector(struct gs_buffer *out, const struct gs_version_vector *vector) {
+bool gs_pg_has_own_vector(const struct gs_pg_event *event) {
+    const struct gs_version_pair *pairs = event->vector->pairs;
+    return event->vector->count == 1 && pairs[0].origin == event->origin && pairs[0].seq == event->event->seq;
+}
+
+uint32_t gs_pg_vector_length(const struct gs_version_vector *vector) {
     uint32_t last = 0;
-    struct gs_buffer array = {0};
     for (uint32_t i = 0; i < vector->count; i++) {
         last = vector->pairs[i].origin > last ? vector->pairs[i].origin : last;
     }
-    gs_pg_put_array(&array, last, GS_PG_OID_INT8);
-    for (uint32_t number = 1; number <= last; number++) {
-        uint64_t seq = 0;
-        for (uint32_t i = 0; i < vector->count; i++) {
-            seq = vector->pairs[i].origin == number ? vector->pairs[i].seq : seq;
+    return last;
+}
+
+uint64_t gs_pg_vector_seq(const struct gs_version_vector *vector, uint32_t origin) {
+    for (uint32_t i = 0; i < vector->count; i++) {
+        if (vector->pairs[i].origin == origin) {
+            return vector->pairs[i].seq;
         }
-        gs_pg_put_int8(&array, seq);
     }
-    gs_pg_put_bytes(out, gs_slice_make(array.bytes, array.length));
-    out->failed = array.failed != 0 ? array.failed : out->failed;
-    gs_buffer_close(&array);
+    return 0;
 }
 
-static void put_member(struct gs_pg_slice *slice, struct gs_slice detached, const char *name) {
-    struct gs_slice value = detached.length > 0 ? gs_map_get(detached, name) : detached;
-    if (value.length == 0) {
-        gs_pg_put_null(&slice->events);
-        return;
+static int render(struct gs_buffer json[GS_PG_EVENT_PARTS], const struct gs_event *event, uint32_t change) {
+    static const char *const members[] = {[GS_PG_DATA] = "data", [GS_PG_METADATA] = "metadata"};
+    json[GS_PG_OPS].length = 0;
+    gs_render_event_ops(NULL, event, &event->changes[change].delta, &json[GS_PG_OPS]);
+    int error = json[GS_PG_OPS].failed;
+    for (int i = GS_PG_DATA; i < GS_PG_EVENT_PARTS; i++) {
+        const struct gs_slice value =
+            event->detached.length > 0 ? gs_map_get(event->detached, members[i]) : event->detached;
+        json[i].length = 0;
+        if (value.length > 0) {
+            gs_json_write(value, &json[i]);
+        }
+        error = error != 0 ? error : json[i].failed;
     }
-    slice->json.length = 0;
-    gs_json_write(value, &slice->json);
-    gs_pg_put_json(&slice->events, gs_slice_make(slice->json.bytes, slice->json.length));
+    return error;
 }
 
+/* `encoded` has the same vector as in a version list. */
 static int put_event(struct gs_pg_slice *slice, const struct change *change, uint32_t index,
-                     const struct gs_version_vector *vector) {
-    const struct gs_event *batch_event = &slice->batch[change->entry.event];
-    const struct gs_event_change *what = &batch_event->changes[index];
-    struct gs_buffer *rows = &slice->events;
-    uint32_t number = 0;
-    int error = origin(slice, &slice->head->origin, &number);
-    if (error == 0) {
-        error = note_month(slice, gs_hlc_ms(batch_event->clock));
+                     const struct gs_version_vector *vector, struct gs_slice encoded) {
+    struct gs_pg_event row = {.event = &slice->batch[change->entry.event],
+                              .change = index,
+                              .aggregate = change->aggregate,
+                              .entry = change->entry,
+                              .vector = vector};
+    const struct gs_event_change *what = &row.event->changes[index];
+    int error = origin(slice, &slice->head->origin, &row.origin);
+    error = error != 0 ? error : gs_pg_month_of(gs_hlc_ms(row.entry.clock), &row.month);
+    if (error == 0 && !gs_pg_has_month(&slice->months, row.month)) {
+        gs_buffer_append(&slice->months, &row.month, sizeof row.month);
+        error = slice->months.failed;
     }
-    if (error != 0) {
-        return error;
-    }
-    gs_pg_copy_row(rows, EVENT_COLUMNS);
-    gs_pg_put_time(rows, gs_hlc_ms(batch_event->clock));
-    gs_pg_put_int8(rows, change->entry.position);
-    gs_pg_put_int4(rows, change->entry.event);
-    gs_pg_put_int4(rows, index);
-    gs_pg_put_int4(rows, number);
-    gs_pg_put_int8(rows, batch_event->seq);
-    gs_pg_put_int8(rows, change->aggregate);
-    gs_pg_put_text(rows, what->aggregate_type);
-    gs_pg_put_text(rows, what->aggregate_id);
-    gs_pg_put_int8(rows, change->entry.version);
-    gs_pg_put_text(rows, batch_event->event_type);
-    gs_pg_put_text(rows, batch_event->actor);
-    gs_pg_put_int8(rows, batch_event->clock);
-    const bool packs = slice->projector->packs;
-    if (packs && vector->count == 1 && vector->pairs[0].origin == number && vector->pairs[0].seq == batch_event->seq) {
-        gs_pg_put_null(rows);
-    } else {
-        put_vector(rows, vector);
-    }
-    slice->json.length = 0;
-    gs_render_event_ops(NULL, batch_event, &what->delta, &slice->json);
-    if (packs) {
-        gs_pg_put_packed_ops(rows, &slice->json);
-    } else {
-        gs_pg_put_json(rows, gs_slice_make(slice->json.bytes, slice->json.length));
-    }
-    put_member(slice, batch_event->detached, "data");
-    put_member(slice, batch_event->detached, "metadata");
-    return slice->json.failed != 0 ? slice->json.failed : rows->failed;
+    error = error != 0 ? error : render(slice->json, row.event, index);
+    error = error != 0 ? error : gs_pg_event_format(slice->projector)->put(slice, &row);
+    return error != 0 ? error
+                      : gs_pg_know_aggregate(slice->projector, what->aggregate_type, what->aggregate_id, row.aggregate,
+                                             row.entry.version, encoded);
 }
 
 /* The record is complete: its changes, in order, with the vectors that the list tells. */
@@ -254,11 +260,13 @@ static int versions(void *context, uint64_t position, struct gs_slice list) {
             uint64_t version = 0;
             vector.count = 0;
             error = gs_version_number_read(&rest, &version);
+            const struct gs_slice before = rest;
             if (error == 0) {
                 error = gs_version_vector_read(&rest, &vector);
             }
             if (error == 0 && version > 0) { /* else it is one that is not shown any more */
-                error = put_event(slice, change++, index, &vector);
+                error = put_event(slice, change++, index, &vector,
+                                  gs_slice_make(before.bytes, before.length - rest.length));
             }
         }
     }
@@ -273,17 +281,20 @@ struct gs_projection_sink gs_pg_slice_sink(struct gs_pg_slice *slice) {
 }
 
 void gs_pg_slice_close(struct gs_pg_slice *slice) {
-    struct gs_table_entry *entry = gs_table_next(&slice->aggregates, NULL);
-    while (entry != NULL) {
-        struct gs_table_entry *next = gs_table_next(&slice->aggregates, entry);
-        free(entry);
-        entry = next;
-    }
-    gs_table_close(&slice->aggregates);
     gs_arena_close(&slice->names);
-    struct gs_buffer *buffers[] = {&slice->new_origins, &slice->new_aggregates, &slice->events,  &slice->versions,
-                                   &slice->numbers,     &slice->new_versions,   &slice->vectors, &slice->changes,
-                                   &slice->json,        &slice->months,         &slice->added};
+    struct gs_buffer *buffers[] = {&slice->new_origins,
+                                   &slice->new_aggregates,
+                                   &slice->events,
+                                   &slice->versions,
+                                   &slice->numbers,
+                                   &slice->new_versions,
+                                   &slice->vectors,
+                                   &slice->changes,
+                                   &slice->json[GS_PG_OPS],
+                                   &slice->json[GS_PG_DATA],
+                                   &slice->json[GS_PG_METADATA],
+                                   &slice->months,
+                                   &slice->added};
     for (size_t i = 0; i < sizeof buffers / sizeof buffers[0]; i++) {
         gs_buffer_close(buffers[i]);
     }

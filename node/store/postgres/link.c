@@ -371,7 +371,7 @@ static int collect(struct gs_pg_link *link, PGresult **ret_result) {
     int error;
     while ((error = gs_pg_link_next(link, &result)) == 0 && result != NULL) {
         ExecStatusType status = PQresultStatus(result);
-        if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK && refused == 0) {
+        if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK && status != PGRES_EMPTY_QUERY && refused == 0) {
             refused = gs_pg_link_refused(link, result);
         }
         PQclear(kept);

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { KNOWN_AGGREGATES_MAX = 65536 }; /* before a slice */
+
 int gs_pg_projector_connect(struct gs_pg_projector *projector, const char *url) {
     struct gs_pg_link *link = &projector->link;
     if (link->conn != NULL) {
@@ -27,7 +29,7 @@ int gs_pg_projector_connect(struct gs_pg_projector *projector, const char *url) 
     return error == 0 ? gs_pg_prepare(link, GS_PG_PROJECTOR) : error;
 }
 
-static int query_number(struct gs_pg_link *link, const char *name, uint64_t *ret_number) {
+int gs_pg_query_number(struct gs_pg_link *link, const char *name, uint64_t *ret_number) {
     const struct gs_pg_parameters none = {.count = 0};
     PGresult *result = NULL;
     int error = gs_pg_link_run(link, name, &none, &result);
@@ -65,17 +67,11 @@ static int load_origins(struct gs_pg_projector *projector) {
     return error != 0 ? error : gs_pg_origins_take(&projector->origins, result);
 }
 
-/* An operator can call pack_events at any time, so each slice asks again. */
-static int load_layout(struct gs_pg_projector *projector) {
-    const struct gs_pg_parameters none = {.count = 0};
-    PGresult *result = NULL;
-    int error = gs_pg_link_run(&projector->link, "layout", &none, &result);
-    if (error == 0) {
-        projector->has_view = gs_pg_number(result, 0, 0) != 0;
-        projector->packs = projector->has_view && gs_pg_number(result, 0, 1) != 0;
+static void forget(struct gs_pg_projector *projector) {
+    gs_pg_forget_aggregates(projector);
+    if (gs_pg_event_format(projector)->forget != NULL) {
+        gs_pg_event_format(projector)->forget(projector);
     }
-    PQclear(result);
-    return error;
 }
 
 static int load_state(struct gs_pg_projector *projector) {
@@ -84,9 +80,10 @@ static int load_state(struct gs_pg_projector *projector) {
     }
     projector->months.length = 0;
     projector->segments.position = 0;
-    int error = query_number(&projector->link, "projected", &projector->position);
+    forget(projector);
+    int error = gs_pg_query_number(&projector->link, "projected", &projector->position);
     if (error == 0) {
-        error = query_number(&projector->link, "next_aggregate", &projector->next_aggregate);
+        error = gs_pg_query_number(&projector->link, "next_aggregate", &projector->next_aggregate);
     }
     if (error == 0) {
         error = load_origins(projector);
@@ -135,8 +132,9 @@ static int decode(const struct gs_log_row *row, struct decoded *ret_decoded) {
     return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
 }
 
-/* Names of all aggregates that the rows change, as elements of two arrays; some come several times. */
-static int collect_names(const struct rows *rows, struct gs_buffer *types, struct gs_buffer *ids, uint32_t *ret_count) {
+/* Names of the unknown aggregates that the rows change, as elements of two arrays; some come several times. */
+static int collect_names(const struct gs_pg_projector *projector, const struct rows *rows, struct gs_buffer *types,
+                         struct gs_buffer *ids, uint32_t *ret_count) {
     uint32_t count = 0;
     int error = 0;
     for (int i = 0; i < rows->count && error == 0; i++) {
@@ -145,9 +143,12 @@ static int collect_names(const struct rows *rows, struct gs_buffer *types, struc
         error = decode(&row, &decoded);
         for (uint32_t j = 0; error == 0 && j < decoded.head.count; j++) {
             for (uint32_t k = 0; k < decoded.events[j].change_count; k++) {
-                gs_pg_put_text(types, decoded.events[j].changes[k].aggregate_type);
-                gs_pg_put_text(ids, decoded.events[j].changes[k].aggregate_id);
-                count++;
+                const struct gs_event_change *change = &decoded.events[j].changes[k];
+                if (!gs_pg_knows_aggregate(projector, change->aggregate_type, change->aggregate_id)) {
+                    gs_pg_put_text(types, change->aggregate_type);
+                    gs_pg_put_text(ids, change->aggregate_id);
+                    count++;
+                }
             }
         }
         gs_arena_close(&decoded.arena);
@@ -167,15 +168,18 @@ static int know_aggregates(struct gs_pg_slice *slice, const struct rows *rows) {
     struct gs_pg_parameters parameters = {.count = 0};
     PGresult *found = NULL;
     uint32_t count = 0;
-    int error = collect_names(rows, &types, &ids, &count);
+    if (slice->projector->aggregates.count > KNOWN_AGGREGATES_MAX) {
+        gs_pg_forget_aggregates(slice->projector);
+    }
+    int error = collect_names(slice->projector, rows, &types, &ids, &count);
     error = error != 0 ? error : gs_pg_add_array(&parameters, &types, count, GS_PG_OID_TEXT);
     error = error != 0 ? error : gs_pg_add_array(&parameters, &ids, count, GS_PG_OID_TEXT);
     if (error == 0 && count > 0) {
         error = gs_pg_link_run(&slice->projector->link, "know", &parameters, &found);
     }
     for (int i = 0; error == 0 && found != NULL && i < PQntuples(found); i++) {
-        error = gs_pg_slice_know(slice, value_of(found, i, 0), value_of(found, i, 1), gs_pg_number(found, i, 2),
-                                 gs_pg_number(found, i, 3), value_of(found, i, 4));
+        error = gs_pg_know_aggregate(slice->projector, value_of(found, i, 0), value_of(found, i, 1),
+                                     gs_pg_number(found, i, 2), gs_pg_number(found, i, 3), value_of(found, i, 4));
     }
     PQclear(found);
     gs_buffer_close(&types);
@@ -250,30 +254,19 @@ static int project_rows(struct gs_pg_slice *slice, const struct rows *rows, uint
     return error;
 }
 
-/* Made beside the table, then attached to it: that goes on beside readers, a dump and writers, and waits for an index
- * that is being made no longer than any other statement. */
-static int make_partitions(struct gs_pg_slice *slice) {
+static int send_events(struct gs_pg_slice *slice) {
     struct gs_pg_projector *projector = slice->projector;
-    const char *table = projector->has_view ? "event_rows" : "event_store";
+    const struct gs_pg_event_format *format = gs_pg_event_format(projector);
     int error = 0;
     for (size_t at = 0; at < slice->months.length && error == 0; at += sizeof(int)) {
         int month;
         memcpy(&month, slice->months.bytes + at, sizeof month);
-        if (gs_pg_has_month(&projector->months, month)) {
-            continue;
+        if (!gs_pg_has_month(&projector->months, month)) {
+            error = format->add_month(projector, month);
+            gs_buffer_append(&projector->months, &month, sizeof month);
         }
-        char sql[700];
-        (void)snprintf(sql, sizeof sql,
-                       "DO $$ BEGIN IF to_regclass('event_store_%04d_%02d') IS NULL THEN "
-                       "CREATE TABLE event_store_%04d_%02d (LIKE %s INCLUDING ALL); "
-                       "ALTER TABLE %s ATTACH PARTITION event_store_%04d_%02d "
-                       "FOR VALUES FROM ('%04d-%02d-01') TO ('%04d-%02d-01'); "
-                       "PERFORM set_event_identity('event_store_%04d_%02d'); END IF; END $$",
-                       month / 12, month % 12 + 1, month / 12, month % 12 + 1, table, table, month / 12, month % 12 + 1,
-                       month / 12, month % 12 + 1, (month + 1) / 12, (month + 1) % 12 + 1, month / 12, month % 12 + 1);
-        error = gs_pg_link_command(&projector->link, sql);
     }
-    return error;
+    return error != 0 || slice->events.length == 0 ? error : format->send(slice);
 }
 
 static int update_aggregates(struct gs_pg_slice *slice) {
@@ -311,11 +304,6 @@ static int move_position(struct gs_pg_projector *projector, uint64_t position, c
     return error;
 }
 
-/* If the layout has changed since it was read, the name is that of a view, and the slice fails. */
-#define COPY_EVENTS(table)                                                                                         \
-    "COPY " table " (at, position, event, change, origin, seq, aggregate, aggregate_type, aggregate_id, version, " \
-    "event_type, actor, clock, vector, ops, data, metadata) FROM STDIN (FORMAT binary)"
-
 int gs_pg_slice_send(struct gs_pg_slice *slice) {
     struct gs_pg_link *link = &slice->projector->link;
     const struct {
@@ -324,26 +312,27 @@ int gs_pg_slice_send(struct gs_pg_slice *slice) {
     } copies[] = {
         {"COPY origins (number, origin) FROM STDIN (FORMAT binary)", &slice->new_origins},
         {"COPY aggregates (number, type, id, version, vector) FROM STDIN (FORMAT binary)", &slice->new_aggregates},
-        {slice->projector->has_view ? COPY_EVENTS("event_rows") : COPY_EVENTS("event_store"), &slice->events},
         {"COPY event_versions (position, list) FROM STDIN (FORMAT binary)", &slice->versions},
     };
-    int error = make_partitions(slice);
+    int error = send_events(slice);
     for (size_t i = 0; i < sizeof copies / sizeof copies[0] && error == 0; i++) {
         error = gs_pg_copy(link, copies[i].sql, copies[i].rows);
     }
     return error != 0 ? error : update_aggregates(slice);
 }
 
-static int write_slice(struct gs_pg_slice *slice, const struct gs_log_row *last) {
-    struct gs_pg_link *link = &slice->projector->link;
+static int write_slice(struct gs_pg_slice *slice, const struct rows *rows, uint64_t *ret_position) {
+    struct gs_pg_projector *projector = slice->projector;
+    const struct gs_log_row *last = &rows->items[rows->count - 1].row;
     /* The log is rebuilt into these tables whenever they are lost, so their commits need not wait for the disk. */
-    int error = gs_pg_link_command(link, "BEGIN; SET LOCAL synchronous_commit = off");
-    if (error == 0) {
-        error = move_position(slice->projector, last->position, last);
-    }
+    int error = gs_pg_link_command(&projector->link, "BEGIN; SET LOCAL synchronous_commit = off");
+    error = error != 0 ? error : move_position(projector, last->position, last);
+    error = error != 0 ? error : gs_pg_event_format(projector)->begin(projector);
+    error = error != 0 ? error : know_aggregates(slice, rows);
+    error = error != 0 ? error : project_rows(slice, rows, ret_position);
     error = error != 0 ? error : gs_pg_slice_send(slice);
     GS_FAILPOINT("project.commit");
-    return error == 0 ? gs_pg_link_command(link, "COMMIT") : error;
+    return error == 0 ? gs_pg_link_command(&projector->link, "COMMIT") : error;
 }
 
 /* The tables were emptied to be written again, and the log does not have all that was in them. */
@@ -375,22 +364,27 @@ static int project_slice(struct gs_pg_projector *projector, struct gs_commit_fee
         projector->position = error == 0 ? position : projector->position;
     }
     if (error == 0 && rows.count > 0) {
-        error = load_layout(projector);
-        error = error != 0 ? error : know_aggregates(&slice, &rows);
-        if (error == 0) {
-            error = project_rows(&slice, &rows, &position);
-        }
-        if (error == 0) {
-            error = write_slice(&slice, &rows.items[rows.count - 1].row);
-        }
+        error = write_slice(&slice, &rows, &position);
         if (error == 0) {
             projector->position = position;
-            gs_buffer_append(&projector->months, slice.months.bytes, slice.months.length);
             *ret_more = true;
         }
     }
     close_rows(&rows);
     gs_pg_slice_close(&slice);
+    return error;
+}
+
+static int tidy(struct gs_pg_projector *projector, bool *ret_more) {
+    const struct gs_pg_event_format *format = gs_pg_event_format(projector);
+    bool more = false;
+    if (format->tidy == NULL || !atomic_exchange(&projector->needs_tidying, false)) {
+        return 0;
+    }
+    const int error = format->tidy(projector, &more);
+    if (more) {
+        projector->needs_tidying = *ret_more = true;
+    }
     return error;
 }
 
@@ -406,6 +400,9 @@ int gs_pg_project(struct gs_pg_projector *projector, const char *url, struct gs_
     if (error == 0) {
         error = project_slice(projector, feed, ret_more);
     }
+    if (error == 0) {
+        error = tidy(projector, ret_more);
+    }
     if (error != 0) {
         gs_commit_feed_forget(feed, UINT64_MAX);
         projector->known = false;
@@ -420,6 +417,7 @@ int gs_pg_project(struct gs_pg_projector *projector, const char *url, struct gs_
 }
 
 void gs_pg_projector_close(struct gs_pg_projector *projector) {
+    forget(projector);
     gs_pg_link_close(&projector->link);
     gs_buffer_close(&projector->months);
     gs_base_close(&projector->base);

@@ -14,6 +14,7 @@
 #include "node/store/postgres/link.h"
 
 struct gs_commit_feed;
+struct gs_pg_labels;
 
 enum {
     GS_PG_SLICE_ROWS = 512,             /* records of the log in one slice, at most … */
@@ -42,10 +43,13 @@ struct gs_pg_projector {
     struct gs_buffer months; /* int each, year × 12 + month: partitions that are known to be there */
     struct gs_base base;     /* of the log; it moves on behind the projection only */
     struct {
-        uint64_t position;     /* the search for the next segment begins after it */
-        uint64_t deleted_rows; /* since the last VACUUM */
-        uint64_t vacuum_ms;    /* the earliest time of the next one */
-    } segments;                /* of compact/log_write.c */
+        uint64_t position;       /* the search for the next segment begins after it */
+        uint64_t deleted_rows;   /* since the last VACUUM */
+        uint64_t vacuum_ms;      /* the earliest time of the next one */
+    } segments;                  /* of compact/log_write.c */
+    struct gs_table aggregates;  /* recently changed ones, as they are stored: see gs_pg_know_aggregate */
+    struct gs_pg_labels *labels; /* owned by the compact format, or NULL */
+    atomic_bool needs_tidying;   /* another thread sets this after retention has removed events */
 };
 
 /* One slice. GS_ESTORE (not done; the trouble is in the link), GS_ECORRUPT (a record), GS_ENOMEM. `ret_more`: there is
@@ -61,10 +65,11 @@ typedef int (*gs_pg_record_fn)(void *context, uint64_t position, const struct gs
                                const struct gs_event *events);
 int gs_pg_each_record(struct gs_pg_projector *projector, uint64_t after, gs_pg_record_fn visit, void *context);
 
+enum { GS_PG_OPS, GS_PG_DATA, GS_PG_METADATA, GS_PG_EVENT_PARTS };
+
 /* postgres/event_rows.c: collects the rows of one slice. */
 struct gs_pg_slice {
     struct gs_pg_projector *projector;
-    struct gs_table aggregates; /* that the slice changes and that were there before it: see gs_pg_slice_know */
     struct gs_buffer new_origins, new_aggregates, events, versions; /* COPY data */
     struct gs_buffer numbers, new_versions, vectors;                /* arrays' elements: aggregates as they are now */
     uint32_t changed;                                               /* aggregates */
@@ -75,18 +80,59 @@ struct gs_pg_slice {
     /* The record under way. */
     const struct gs_batch_head *head;
     const struct gs_event *batch;
-    struct gs_buffer changes; /* struct change of postgres/event_rows.c */
-    struct gs_buffer json;
+    struct gs_buffer changes;                 /* struct change of postgres/event_rows.c */
+    struct gs_buffer json[GS_PG_EVENT_PARTS]; /* of the event under way; empty if it lacks that part */
 };
 
-/* An aggregate that exists already. GS_ENOMEM. */
-int gs_pg_slice_know(struct gs_pg_slice *slice, struct gs_slice type, struct gs_slice id, uint64_t number,
-                     uint64_t version, struct gs_slice vector);
+/* One row of event_store. Everything is borrowed. */
+struct gs_pg_event {
+    const struct gs_event *event;
+    uint32_t change; /* the index among the event's changes */
+    uint32_t origin;
+    int month; /* gs_pg_month_of */
+    uint64_t aggregate;
+    struct gs_history_entry entry;
+    const struct gs_version_vector *vector;
+};
+
+/* How a layout stores events. The methods return GS_ESTORE, GS_EIO, GS_ECORRUPT or GS_ENOMEM. */
+struct gs_pg_event_format {
+    /* Prepares for a slice, whose transaction has locked the row of `projection`. */
+    int (*begin)(struct gs_pg_projector *projector);
+    /* Adds a row to `slice->events`, and may overwrite `slice->json`. */
+    int (*put)(struct gs_pg_slice *slice, const struct gs_pg_event *event);
+    /* Creates the month's partition unless it exists. */
+    int (*add_month)(struct gs_pg_projector *projector, int month);
+    int (*send)(struct gs_pg_slice *slice);
+    /* Optional. Removes some of what retention has left behind, outside of a transaction. */
+    int (*tidy)(struct gs_pg_projector *projector, bool *ret_more);
+    /* Optional. Frees what the format remembers from slice to slice. */
+    void (*forget)(struct gs_pg_projector *projector);
+};
+extern const struct gs_pg_event_format gs_pg_plain_events, gs_pg_compact_events;
+
+static inline const struct gs_pg_event_format *gs_pg_event_format(const struct gs_pg_projector *projector) {
+    return projector->link.is_compact ? &gs_pg_compact_events : &gs_pg_plain_events;
+}
+
+/* Whether the vector consists of the event itself. */
+bool gs_pg_has_own_vector(const struct gs_pg_event *event);
+/* The greatest origin number in a vector, and the seq of one origin, which is 0 if it is absent. */
+uint32_t gs_pg_vector_length(const struct gs_version_vector *vector);
+uint64_t gs_pg_vector_seq(const struct gs_version_vector *vector, uint32_t origin);
+
+/* Remembers the row of an aggregate. A slice treats one that is not remembered as new. GS_ECORRUPT, GS_ENOMEM. */
+int gs_pg_know_aggregate(struct gs_pg_projector *projector, struct gs_slice type, struct gs_slice id, uint64_t number,
+                         uint64_t version, struct gs_slice vector);
+bool gs_pg_knows_aggregate(const struct gs_pg_projector *projector, struct gs_slice type, struct gs_slice id);
+void gs_pg_forget_aggregates(struct gs_pg_projector *projector);
 /* A row of a new aggregate; errors are the buffer's. */
 void gs_pg_put_aggregate(struct gs_pg_slice *slice, uint64_t number, struct gs_slice type, struct gs_slice id,
                          uint64_t version, struct gs_slice vector);
 /* Year × 12 + month, counted from 0. GS_ECORRUPT: no time that a calendar has. */
 int gs_pg_month_of(uint64_t ms, int *ret_month);
+/* The beginning of a month since 1970, in milliseconds. */
+uint64_t gs_pg_month_start(int month);
 /* Whether `month` is in a list of them. */
 bool gs_pg_has_month(const struct gs_buffer *months, int month);
 /* The projection's sink over a slice. */
@@ -95,6 +141,8 @@ void gs_pg_slice_close(struct gs_pg_slice *slice);
 
 /* postgres/project.c: writes the rows of a slice in the open transaction. GS_ESTORE, GS_EIO, GS_ENOMEM. */
 int gs_pg_slice_send(struct gs_pg_slice *slice);
+/* Runs a statement without parameters that returns one number. GS_ECORRUPT, or the link's error. */
+int gs_pg_query_number(struct gs_pg_link *link, const char *name, uint64_t *ret_number);
 
 /* postgres/reindex.c: fills the empty table `aggregates` with the aggregates whose first events were removed, as they
  * were where the log continues. The open transaction must have repeatable reads, because checkpoints replace states.

@@ -9,8 +9,9 @@
 
 enum { PROJECTED = 6 };
 
-/* The parameters of the statement "rewrite": arrays over the records, and over the rows of event_store that change. */
-enum column { POSITIONS, CHECKSUMS, RECORDS, EVENT_TYPES, PLACES, COLUMNS };
+/* The parameters of the statement "rewrite": arrays over the records, and over the rows of event_store that change. A
+ * row's name is "EVENT_TYPE/TYPE/ID", and its place is the six numbers in add_rows. */
+enum column { POSITIONS, CHECKSUMS, RECORDS, NAMES, PLACES, COLUMNS };
 enum { PLACE_NUMBERS = 6 };
 
 struct rewriting {
@@ -34,6 +35,15 @@ static int check_row(const PGresult *result, struct gs_slice record, struct gs_l
     return error;
 }
 
+static void put_name(struct gs_buffer *out, const struct gs_event *event, const struct gs_event_change *change) {
+    gs_pg_put(out, event->event_type.length + 1 + change->aggregate_type.length + 1 + change->aggregate_id.length, 4);
+    gs_buffer_append(out, event->event_type.bytes, event->event_type.length);
+    gs_buffer_byte(out, '/');
+    gs_buffer_append(out, change->aggregate_type.bytes, change->aggregate_type.length);
+    gs_buffer_byte(out, '/');
+    gs_buffer_append(out, change->aggregate_id.bytes, change->aggregate_id.length);
+}
+
 /* Adds the rows of an event whose data or operations the record no longer has. */
 static void add_rows(struct rewriting *rewriting, uint64_t position, uint32_t index, const struct gs_event *event) {
     const bool lacks_data = event->has_detached && event->detached.length == 0;
@@ -43,7 +53,7 @@ static void add_rows(struct rewriting *rewriting, uint64_t position, uint32_t in
         if (!lacks_data && !lacks_ops) {
             continue;
         }
-        gs_pg_put_text(&rewriting->elements[EVENT_TYPES], event->event_type);
+        put_name(&rewriting->elements[NAMES], event, &event->changes[i]);
         for (int j = 0; j < PLACE_NUMBERS; j++) {
             gs_pg_put_int8(&rewriting->elements[PLACES], numbers[j]);
         }

@@ -1,3 +1,4 @@
+#include "node/store/postgres/event_statements.h"
 #include "node/store/postgres/impl.h"
 
 #include <stdio.h>
@@ -67,7 +68,8 @@ const struct gs_pg_statement gs_pg_plain_statements[] = {
      "WITH log AS (UPDATE delta_log SET checksum = now.checksum, record = now.record FROM unnest($1::bigint[], "
      "$2::bytea[], $3::bytea[]) AS now(position, checksum, record) WHERE delta_log.position = now.position AND "
      "$6::bigint = (SELECT epoch FROM lease)), "
-     "wanted AS MATERIALIZED (SELECT type, ($5::bigint[])[6 * n - 5 : 6 * n] AS p FROM unnest($4::text[]) WITH "
+     "wanted AS MATERIALIZED (SELECT split_part(type, '/', 1) AS type, ($5::bigint[])[6 * n - 5 : 6 * n] AS p FROM "
+     "unnest($4::text[]) WITH "
      "ORDINALITY AS types(type, n)), "
      "found AS MATERIALIZED (SELECT e.*, p FROM wanted CROSS JOIN LATERAL (SELECT at, aggregate, version FROM "
      "event_store WHERE event_type = wanted.type AND at = 'epoch'::timestamptz + p[1] * interval '1 millisecond' AND "
@@ -173,34 +175,13 @@ const struct gs_pg_statement gs_pg_plain_statements[] = {
      GS_PG_WRITER},
     /* Aggregates whose events up to a position leave: how many of them there are, and how many need but lack a state
      * with all of these. */
-    {"cut",
-     "WITH gone AS MATERIALIZED (SELECT a.number, a.type, a.id, needs_state, "
-     "coalesce((SELECT e.version - 1 FROM event_store e WHERE "
-     "e.aggregate = a.number AND e.position > $3::bigint ORDER BY e.version LIMIT 1), a.version) AS version FROM "
-     "unnest($1::text[], $2::text[], $4::bigint[]) AS named(type, id, needs_state) "
-     "JOIN aggregates a ON a.type = named.type AND a.id = named.id), "
-     "first AS MATERIALIZED (SELECT gone.*, (SELECT min(s.version) FROM aggregate_states s WHERE s.type = gone.type "
-     "AND "
-     "s.id = gone.id AND s.version >= gone.version) AS oldest FROM gone), "
-     "events AS (DELETE FROM event_store e USING first f WHERE e.aggregate = f.number AND e.version <= f.version), "
-     "states AS (DELETE FROM aggregate_states s USING first f WHERE s.type = f.type AND s.id = f.id AND "
-     "s.version < f.oldest) "
-     "SELECT count(*), count(*) FILTER (WHERE oldest IS NULL AND needs_state = 1) FROM first",
-     GS_PG_WRITER},
+    {"cut", GS_PG_CUT("event_store"), GS_PG_WRITER},
     {"states_since",
      "SELECT coalesce((SELECT s.position FROM aggregate_states s WHERE s.type = n.type AND s.id = n.id AND "
      "s.position >= n.position ORDER BY s.version LIMIT 1), 0) FROM unnest($1::text[], $2::text[], $3::bigint[]) "
      "WITH ORDINALITY AS n(type, id, position, place) ORDER BY place",
      GS_PG_WRITER},
-    {"rewind_index",
-     "WITH rewound AS MATERIALIZED (SELECT a.number, n.version, n.vector FROM unnest($1::text[], $2::text[], "
-     "$3::bigint[], $4::bytea[]) AS n(type, id, version, vector) JOIN aggregates a ON a.type = n.type AND a.id = "
-     "n.id), "
-     "events AS (DELETE FROM event_store e USING rewound r WHERE e.aggregate = r.number AND e.version > r.version), "
-     "unborn AS (DELETE FROM aggregates a USING rewound r WHERE a.number = r.number AND r.version = 0) "
-     "UPDATE aggregates a SET version = r.version, vector = r.vector FROM rewound r WHERE a.number = r.number AND "
-     "r.version > 0",
-     GS_PG_WRITER},
+    {"rewind_index", GS_PG_REWIND_INDEX("event_store"), GS_PG_WRITER},
     {"drop_records",
      "WITH lists AS (DELETE FROM event_versions WHERE position = ANY($1::bigint[])) "
      "DELETE FROM delta_log WHERE position = ANY($1::bigint[])",

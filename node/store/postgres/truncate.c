@@ -214,5 +214,6 @@ int gs_postgres_truncate(struct gs_store *store, const struct gs_truncation *tru
         gs_base_close(&store->log_base);
         store->log_base = base;
     }
+    postgres->projector.needs_tidying = true;
     return gs_truncated_describe(&store->log_base, ret_truncated);
 }

@@ -333,6 +333,9 @@ static void perform(struct gs_store_thread *thread, struct job *job, bool stoppi
         gs_commit_feed_forget(store->feed, store->log_base.position);
         memcpy(job->reason, store->trouble, sizeof job->reason);
         gs_job_health_report(GS_JOB_ID_RETENTION, job->error, job->reason);
+        if (thread->projector != NULL && job->truncated.records > 0) { /* it drops the partitions that are empty now */
+            gs_project_thread_wake(thread->projector);
+        }
     } else if (job->type == JOB_CALL) {
         job->error = job->call(store, job->context);
     } else {
