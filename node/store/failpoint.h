@@ -4,7 +4,7 @@
  *
  * A name says what is about to be done, or has been: "append.before", "append.after". All of them are listed in
  * tests/integration/storage/kill_points.py, and a run says which it never came by. The exceptions are
- * "split.step" and "notes.migrate", which the tests of these procedures use. */
+ * "split.step", "notes.migrate" and "segment.*", which the tests of these procedures use. */
 #ifndef GS_NODE_STORE_FAILPOINT_H
 #define GS_NODE_STORE_FAILPOINT_H
 

@@ -52,8 +52,6 @@ globalstate_failpoints = executable(
     '../../node/split/sealed_files.c',
     '../../node/split/steps.c',
     '../../node/store/postgres/append.c',
-    '../../node/store/postgres/compact/log_edit.c',
-    '../../node/store/postgres/compact/log_write.c',
     '../../node/store/postgres/keep.c',
     '../../node/store/postgres/project.c',
     '../../node/store/postgres/truncate.c',

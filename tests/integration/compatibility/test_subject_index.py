@@ -15,6 +15,7 @@ from support.cluster import Node
 from support.players import player_id, succeed
 from support.postgres import Postgres
 from support.releases import BY_VERSION
+from support.segments import log_contains
 from support.waits import wait_for
 
 PROGRAM = sys.argv.pop(1)
@@ -107,8 +108,7 @@ class SubjectIndex(unittest.TestCase):
         report = succeed(eu.call("POST", f"/subjects/player:{ADA}/erase", {})).json
         self.assertEqual((report["events"], report["erased"], report["next"]), (2, 2, None))
         self.assertEqual(eu.files_with(SECRET.encode()), [])
-        query = f"SELECT count(*) FROM global_state.delta_log WHERE position('{SECRET}'::bytea IN record) > 0"
-        wait_for("the removal", lambda: cluster.server.query(query, us.region) == [["0"]], 60)
+        wait_for("the removal", lambda: not log_contains(cluster.server, us.region, SECRET), 60)
 
 
 if __name__ == "__main__":

@@ -20,6 +20,7 @@ from support.builders import assign, increment
 from support.cluster import Cluster, assert_equal_digests
 from support.players import succeed
 from support.postgres import Postgres
+from support.segments import log_contains
 from support.waits import wait_for, wait_for_progress
 
 PROGRAM = sys.argv.pop(1)
@@ -165,9 +166,9 @@ class Conversion(unittest.TestCase):
         assert_equal_digests(eu, us)
         for table in ("conflicts", "sync_metadata", "peers"):
             wait_for(f"rows in {table}", lambda: self.rows(f"SELECT 1 FROM {table}"))
-        wait_for("the erasure is complete", lambda: not self.rows(
-            "SELECT 1 FROM delta_log WHERE position('bob@example' IN record) > 0 UNION "
-            "SELECT 1 FROM event_store WHERE ops::text LIKE '%bob@example%'"), 60)
+        wait_for("the erasure is complete", lambda: not (
+            log_contains(self.server, self.database, "bob@example") or
+            self.rows("SELECT 1 FROM event_store WHERE ops::text LIKE '%bob@example%'")), 60)
 
     def test_a_log_that_begins_at_a_snapshot(self):
         self.begin((EU, US), start=False, GS_BOOTSTRAP_EVENTS="100", GS_START_WAIT="100")

@@ -10,6 +10,7 @@ from support.cluster import Cluster, wait_for
 from support.compression import file_contents
 from support.http_client import token
 from support.postgres import Postgres
+from support.segments import log_contains
 
 PROGRAM = sys.argv.pop(1)
 EU, US = "eu-west", "us-east"
@@ -96,10 +97,9 @@ class Privacy(unittest.TestCase):
     def has_secret(self, region):
         """In the files of the region's own, or in what SQL shows."""
         if region == US:
-            rows = self.server.query("SELECT (SELECT count(*) FROM global_state.delta_log WHERE position("
-                                     f"'{SECRET}'::bytea IN record) > 0), (SELECT count(*) FROM global_state."
-                                     f"event_store WHERE data::text LIKE '%{SECRET}%')", US)
-            return rows != [["0", "0"]]
+            rows = self.server.query(f"SELECT count(*) FROM global_state.event_store WHERE data::text LIKE '%{SECRET}%'",
+                                     US)
+            return rows != [["0"]] or log_contains(self.server, US, SECRET)
         found = False
         try:
             for folder, _, names in os.walk(os.path.join(self.cluster[EU].directory, "data")):

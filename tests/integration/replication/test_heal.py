@@ -5,7 +5,9 @@ usage: test_heal.py GLOBALSTATE
 import hashlib, os, sqlite3, struct, sys, unittest
 
 from support.cluster import REGIONS, Cluster, wait_for, wait_replicated
+from support.http_client import token
 from support.postgres import Postgres
+from support.segments import log_contains, wait_for_segments
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -324,6 +326,36 @@ class Heal(unittest.TestCase):
             self.cluster.wait_converged()
             self.assertEqual(node.states("player"), before)
             self.assert_healed(node, [1, 12, 13, last])
+            self.check_log(node)
+
+    def test_a_segment(self):
+        """An idle node writes segments. A peer repairs a damaged one, and an erasure reaches the others."""
+        with Postgres() as server:
+            self.begin(regions=(EU, US), GS_SQL_LAYOUT="compact")
+            node = self.cluster[US]
+            node.extra["DATABASE_URL"] = server.create(US)
+            self.filled()
+            wait_for_segments(server, US)
+            note = {"aggregateType": "player", "aggregateId": "p0", "eventType": "t", "data": {"mail": "ada@example"},
+                    "ops": [{"op": "increment", "path": "/gold", "by": 1}]}
+            self.assertEqual(node.call("POST", "/events", note, bearer=token("ada")).status, 201)
+            self.write(node, 2)
+            self.cluster.wait_converged()
+            wait_for_segments(server, US)
+            before = node.states("player"), node.call("GET", "/events/player/hot?limit=1000").json["events"]
+            node.stop()
+            (last,), = server.query("UPDATE global_state.log_segments SET records = set_byte(records, 99, "
+                                    "get_byte(records, 99) # 4) WHERE first_position = 1 RETURNING last_position", US)
+            found = self.cluster.run("verify", "--store", node.extra["DATABASE_URL"], "--trust", self.cluster.trust_file)
+            self.assertIn("record 1: its checksum does not match", found.stdout + found.stderr)
+            server.query("DELETE FROM global_state.checkpoints", US)
+            node.start()
+            self.assert_healed(node, list(range(1, int(last) + 1)))
+            self.assertEqual((node.states("player"), node.call("GET", "/events/player/hot?limit=1000").json["events"]),
+                             before)
+            self.assertTrue(log_contains(server, US, "ada@example"))
+            self.assertEqual(node.call("POST", "/subjects/ada/erase", {}).json["erased"], 1)
+            self.assertFalse(log_contains(server, US, "ada@example"))
             self.check_log(node)
 
 

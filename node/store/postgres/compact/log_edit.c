@@ -1,5 +1,4 @@
 /* Changes segments in the writer's transaction: for erasure, retention, repairs and cuts. */
-#include "node/store/failpoint.h"
 #include "node/store/postgres/compact/log_segments.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
@@ -65,7 +64,6 @@ static int change_segment(struct gs_pg_link *link, struct loaded *loaded, const 
     }
     (void)apply(&loaded->lists, changes, true);
     error = gs_pg_run_numbers(link, "drop_segment", &loaded->stored.last, 1, NULL);
-    GS_FAILPOINT("segment.change");
     if (error == 0 && loaded->records.count > 0) {
         const bool is_first_gone = gs_segment_find(changes, loaded->stored.first) != NULL &&
                                    gs_segment_find(changes, loaded->stored.first)->record.length == 0;
