@@ -199,6 +199,29 @@ static void test_lists_return(void **state) {
     gs_segment_close(&decoded);
 }
 
+static void test_bytes_that_look_like_headers_return(void **state) {
+    static const uint8_t alphabet[] = {0xc4, 0xd9, 0x10, 0x20, 0x21, 0, 1};
+    struct gs_buffer bytes = {0};
+    struct gs_segment decoded = {0};
+    uint32_t random = 1;
+    (void)state;
+    for (uint32_t i = 0; i < GS_SEGMENT_ROWS_MAX; i++) {
+        const size_t length = i % 200;
+        uint8_t *text = gs_arena_alloc(&rows.arena, length + 1);
+        for (size_t at = 0; at < length; at++) {
+            random = random * 1664525 + 1013904223;
+            text[at] = at / 40 % 2 == 0 || at % 40 > 35 ? alphabet[(random >> 16) % sizeof alphabet] : 'a';
+        }
+        assert_int_equal(
+            gs_segment_add(&rows, &(struct gs_log_row){.position = i + 1, .record = gs_slice_make(text, length)}), 0);
+    }
+    assert_int_equal(gs_segment_encode_records(&rows, LAST, &bytes), 0);
+    assert_int_equal(gs_segment_decode_records(slice_of(&bytes), LAST, LAST, &decoded), 0);
+    assert_rows(&decoded, rows.count);
+    gs_buffer_close(&bytes);
+    gs_segment_close(&decoded);
+}
+
 static void test_an_outline_names_the_records(void **state) {
     struct gs_buffer bytes = {0};
     struct gs_log_row named = {0};
@@ -227,6 +250,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_damage_is_noticed, setup, teardown),
         cmocka_unit_test_setup_teardown(test_damage_with_a_matching_checksum_is_harmless, setup, teardown),
         cmocka_unit_test_setup_teardown(test_lists_return, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_bytes_that_look_like_headers_return, setup, teardown),
         cmocka_unit_test_setup_teardown(test_an_outline_names_the_records, setup, teardown),
     };
     return cmocka_run_group_tests_name("segment", tests, NULL, NULL);

@@ -10,7 +10,8 @@
 /* These belong to the stored format, and must not follow a later format of batches. */
 enum { AUTHOR_SIZE = 45, ORIGIN_AT = 17, CLOCK_LOW_BITS = 16, REQUEST_SLOT = 1, PROOF_MARK = 0x80 };
 enum { VERSION = 1, HASH_SEARCH_BYTES = 4096 };
-enum stream { NUMBERS, TEXT, RANDOM, STREAMS };
+enum { BIN8 = 0xc4, STR8 = 0xd9, KEY_SIZE = 16 }; /* of MessagePack */
+enum stream { NUMBERS, TEXT, NAMES, RANDOM, STREAMS };
 enum form { VERBATIM, NEW_AUTHOR, CONTINUED };
 
 /* What later records of the segment can refer to. `author` is NULL for a verbatim record. */
@@ -27,7 +28,7 @@ struct coder {
     uint64_t position, clock_high; /* of the previous record */
     struct known *known;           /* for each earlier record */
     uint32_t count, capacity;
-    struct gs_buffer batch, record; /* scratch space */
+    struct gs_buffer batch, record, text; /* scratch space */
 };
 
 static struct gs_slice slice_of(const struct gs_buffer *buffer) {
@@ -45,6 +46,7 @@ static int close_coder(struct coder *coder) {
     }
     gs_buffer_close(&coder->batch);
     gs_buffer_close(&coder->record);
+    gs_buffer_close(&coder->text);
     free(coder->known);
     return coder->error;
 }
@@ -121,9 +123,42 @@ static void put(struct coder *coder, uint64_t number) {
     gs_version_number_write(number, &coder->out[NUMBERS]);
 }
 
+/* The offset of the first two bytes that look like the header of a key, a hash or a long string, or else the length. */
+static size_t find_header(const uint8_t *bytes, size_t length) {
+    for (size_t at = 0; at + 2 <= length; at++) {
+        if (bytes[at] == STR8 || (bytes[at] == BIN8 && (bytes[at + 1] == KEY_SIZE || bytes[at + 1] == GS_HASH_SIZE))) {
+            return at;
+        }
+    }
+    return length;
+}
+
+static bool is_name(struct gs_slice text) {
+    return text.length >= 2 * KEY_SIZE && gs_id_valid(text);
+}
+
+/* Random bytes and generated ids would spoil the entropy coding of the text, so they move to their own streams. The
+ * encoding is correct even where the bytes only look like a header. */
+static void put_bytes(struct coder *coder, struct gs_slice bytes) {
+    for (size_t at = 0; at < bytes.length;) {
+        const size_t header = at + find_header(bytes.bytes + at, bytes.length - at);
+        const size_t end = header < bytes.length ? header + 2 : header;
+        gs_buffer_append(&coder->out[TEXT], bytes.bytes + at, end - at);
+        at = end;
+        if (header < bytes.length) {
+            const struct gs_slice value = gs_slice_make(bytes.bytes + end, bytes.bytes[header + 1]);
+            const bool is_random = bytes.bytes[header] == BIN8;
+            const bool moves = value.length <= bytes.length - end && (is_random || is_name(value));
+            gs_buffer_byte(&coder->out[TEXT], moves ? 1 : 0);
+            gs_buffer_append(&coder->out[is_random ? RANDOM : NAMES], value.bytes, moves ? value.length : 0);
+            at += moves ? value.length : 0;
+        }
+    }
+}
+
 static void put_text(struct coder *coder, struct gs_slice text) {
     put(coder, text.length);
-    gs_buffer_append(&coder->out[TEXT], text.bytes, text.length);
+    put_bytes(coder, text);
 }
 
 static void put_position(struct coder *coder, uint64_t position) {
@@ -196,7 +231,7 @@ static void put_body(struct coder *coder, struct gs_slice body, struct gs_slice 
         const size_t found = find_hash(body, next_item(&reader));
         put(coder, found);
         if (found > 0) {
-            gs_buffer_append(&coder->out[TEXT], body.bytes, found - 1);
+            put_bytes(coder, gs_slice_make(body.bytes, found - 1));
             body = gs_slice_make(body.bytes + found - 1 + GS_HASH_SIZE, body.length - (found - 1 + GS_HASH_SIZE));
         }
     }
@@ -236,8 +271,9 @@ static int encode(const struct gs_segment *segment, uint64_t last,
     GS_ASSERT(out->length == 0 && (segment->count == 0 || segment->rows[segment->count - 1].position <= last));
     struct coder coder = {.error = segment->count > GS_SEGMENT_ROWS_MAX ? GS_ETOOBIG : 0};
     size_t size = 0;
-    put(&coder, VERSION); /* so that neither stream begins like a zstd frame */
-    gs_buffer_byte(&coder.out[TEXT], VERSION);
+    for (int stream = NUMBERS; stream < RANDOM; stream++) {
+        gs_buffer_byte(&coder.out[stream], VERSION); /* so that no stream begins like a zstd frame */
+    }
     put(&coder, segment->count);
     for (uint32_t i = 0; coder.error == 0 && i < segment->count; i++) {
         put_row(&coder, &segment->rows[i]);
@@ -245,7 +281,7 @@ static int encode(const struct gs_segment *segment, uint64_t last,
         fail(&coder, size > GS_SEGMENT_BYTES_MAX ? GS_ETOOBIG : 0);
     }
     (void)gs_buffer_reserve(out, GS_LOG_CHECKSUM_SIZE);
-    for (int stream = NUMBERS; stream <= TEXT; stream++) {
+    for (int stream = NUMBERS; stream < RANDOM; stream++) {
         const struct gs_slice stored = gs_value_compress(slice_of(&coder.out[stream]), &coder.batch);
         gs_version_number_write(stored.length, out);
         gs_buffer_append(out, stored.bytes, stored.length);
@@ -286,6 +322,30 @@ static struct gs_slice take_bytes(struct coder *coder, enum stream stream, uint6
 static void take_into(struct coder *coder, enum stream stream, uint64_t length, struct gs_buffer *out) {
     const struct gs_slice bytes = take_bytes(coder, stream, length);
     gs_buffer_append(out, bytes.bytes, bytes.length);
+}
+
+/* The inverse of put_bytes. */
+static void restore_bytes(struct coder *coder, uint64_t length, struct gs_buffer *out) {
+    while (coder->error == 0 && length > 0) {
+        const struct gs_slice text = coder->in[TEXT];
+        const size_t searched = length < text.length ? length : text.length;
+        const size_t header = find_header(text.bytes, searched);
+        const uint64_t copied = header < searched ? header + 2 : length;
+        take_into(coder, TEXT, copied, out);
+        length -= copied;
+        if (header < searched && take_from(coder, TEXT, text.bytes[header + 1] <= length ? 1 : 0) == 1) {
+            take_into(coder, text.bytes[header] == BIN8 ? RANDOM : NAMES, text.bytes[header + 1], out);
+            length -= text.bytes[header + 1];
+        }
+    }
+}
+
+/* The result is valid until the next call. */
+static struct gs_slice take_text(struct coder *coder, uint64_t length_max) {
+    coder->text.length = 0;
+    restore_bytes(coder, take(coder, length_max), &coder->text);
+    fail(coder, coder->text.failed);
+    return coder->error == 0 && coder->text.length > 0 ? slice_of(&coder->text) : gs_slice_make("", 0);
 }
 
 static void take_copy(struct coder *coder, enum stream stream, void *to, size_t length) {
@@ -349,18 +409,18 @@ static struct gs_slice take_body(struct coder *coder) {
     struct gs_buffer *batch = &coder->batch;
     struct gs_reader reader;
     const size_t start = batch->length;
-    const struct gs_slice detached = take_bytes(coder, TEXT, take(coder, GS_RECORD_BYTES_MAX));
+    const struct gs_slice detached = take_text(coder, GS_RECORD_BYTES_MAX);
     for (uint32_t left = begin_items(&reader, detached); coder->error == 0 && left > 0; left--) {
         const struct gs_slice item = next_item(&reader);
         const uint64_t found = take(coder, HASH_SEARCH_BYTES);
         gs_hash hash = {0};
         if (found > 0) {
             fail(coder, hash_item(item, &hash) ? 0 : GS_ECORRUPT);
-            take_into(coder, TEXT, found - 1, batch);
+            restore_bytes(coder, found - 1, batch);
             gs_buffer_append(batch, &hash, GS_HASH_SIZE);
         }
     }
-    take_into(coder, TEXT, take(coder, GS_BATCH_BYTES_MAX), batch);
+    restore_bytes(coder, take(coder, GS_BATCH_BYTES_MAX), batch);
     fail(coder, batch->failed);
     for (int i = 0; coder->error == 0 && i < 4; i++) {
         batch->bytes[GS_BATCH_HEAD_SIZE - 1 - i] = (uint8_t)((batch->length - start) >> 8 * i);
@@ -374,7 +434,7 @@ static void take_record(struct coder *coder, struct gs_log_row *row) {
         row->first_seq = take(coder, UINT64_MAX);
         row->last_seq = take(coder, UINT64_MAX);
         take_copy(coder, TEXT, &row->origin, GS_ORIGIN_SIZE);
-        row->record = take_bytes(coder, TEXT, take(coder, GS_SEGMENT_BYTES_MAX));
+        row->record = take_text(coder, GS_SEGMENT_BYTES_MAX);
         remember(coder, &(struct known){.author = NULL});
         return;
     }
@@ -397,7 +457,7 @@ static void take_record(struct coder *coder, struct gs_log_row *row) {
 }
 
 static void take_list(struct coder *coder, struct gs_log_row *row) {
-    row->record = take_bytes(coder, TEXT, take(coder, GS_SEGMENT_BYTES_MAX));
+    row->record = take_text(coder, GS_SEGMENT_BYTES_MAX);
 }
 
 /* The other streams precede the random bytes, so they are taken from there. */
@@ -407,7 +467,7 @@ static void open_streams(struct coder *coder, struct gs_slice bytes, uint64_t la
     const struct gs_slice stored = take_bytes(coder, RANDOM, sizeof checksum);
     checksum_of(coder->in[RANDOM], last, checksum);
     fail(coder, gs_slice_compare(stored, gs_slice_make(checksum, sizeof checksum)) != 0 ? GS_ECORRUPT : 0);
-    for (enum stream stream = NUMBERS; stream <= TEXT; stream++) {
+    for (enum stream stream = NUMBERS; stream < RANDOM; stream++) {
         coder->in[stream] = take_bytes(coder, RANDOM, take_from(coder, RANDOM, UINT64_MAX));
         fail(coder, gs_value_expand(&coder->in[stream], 2 * (size_t)GS_SEGMENT_BYTES_MAX, &coder->out[stream]));
         fail(coder, take_from(coder, stream, VERSION) != VERSION ? GS_ECORRUPT : 0);
