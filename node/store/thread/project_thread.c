@@ -51,9 +51,9 @@ static void write_segments(struct gs_project_thread *thread) {
         now_ms = gs_mono_ms();
         thread->segments_ms = done.has_segments ? now_ms + pause_ms : GS_BACKGROUND_NEVER;
     }
-    if (thread->segments_ms != GS_BACKGROUND_NEVER) {
-        gs_background_request(&thread->job,
-                              thread->segments_ms > now_ms ? thread->segments_ms - now_ms : SEGMENTS_STEP_MS);
+    if (thread->segments_ms != GS_BACKGROUND_NEVER) { /* late enough that a busy store's next slice comes first */
+        gs_background_request(&thread->job, thread->segments_ms > now_ms ? thread->segments_ms - now_ms + BUSY_GATHER_MS
+                                                                         : SEGMENTS_STEP_MS);
     }
 }
 

@@ -349,8 +349,9 @@ class Heal(unittest.TestCase):
             found = self.cluster.run("verify", "--store", node.extra["DATABASE_URL"], "--trust", self.cluster.trust_file)
             self.assertIn("record 1: its checksum does not match", found.stdout + found.stderr)
             server.query("DELETE FROM global_state.checkpoints", US)
+            rows = {int(position) for position, in server.query("SELECT position FROM global_state.delta_log", US)}
             node.start()
-            self.assert_healed(node, list(range(1, int(last) + 1)))
+            self.assert_healed(node, sorted(set(range(1, int(last) + 1)) - rows))
             self.assertEqual((node.states("player"), node.call("GET", "/events/player/hot?limit=1000").json["events"]),
                              before)
             self.assertTrue(log_contains(server, US, "ada@example"))

@@ -92,8 +92,11 @@ const struct gs_pg_statement gs_pg_compact_log_statements[] = {
     {"lists_between",
      "SELECT position, list FROM event_versions WHERE position BETWEEN $1::bigint AND $2::bigint ORDER BY position",
      GS_PG_PROJECTOR},
-    /* If this transaction is lost, the rows are still there. */
-    {"begin_segment", "SELECT lock_segments($1::bigint), set_config('synchronous_commit', 'off', true)",
+    /* If this transaction is lost, the rows are still there. It must not wait long with the lock that the writer needs.
+     */
+    {"begin_segment",
+     "SELECT set_config('lock_timeout', '500', true), set_config('synchronous_commit', 'off', true), "
+     "lock_segments($1::bigint)",
      GS_PG_PROJECTOR},
     {"check_unchanged", "SELECT check_unchanged($1, $2, $3)", GS_PG_PROJECTOR},
     /* Deletes the rows from $1 to $2, except for the damaged ones in $3, and the newest of the log and of each origin.
