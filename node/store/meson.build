@@ -90,6 +90,8 @@ store_lib = static_library(
     'audit/pack.c',
     'audit/pack_table.c',
     'audit/postgres.c',
+    'audit/postgres_compact.c',
+    'audit/postgres_convert.c',
     'audit/repeats.c',
     'audit/sqlite.c',
     'audit/sqlite_scan.c',

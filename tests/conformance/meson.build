@@ -20,6 +20,7 @@ postgres_conformance_tests = [
   ['store_conformance', files('stores/test_store_conformance.c'), [store_fixture]],
   ['store_lacking', files('stores/test_store_lacking.c'), [store_fixture]],
   ['audit_log', files('stores/test_audit.c'), [store_fixture]],
+  ['audit_layouts', files('stores/test_audit_layouts.c'), [store_fixture]],
   ['store_base', files('stores/test_store_base.c'), [store_fixture]],
   ['store_truncate', files('stores/test_store_truncate.c'), [store_fixture, history]],
   ['store_keep', files('stores/test_store_keep.c'), [store_fixture]],

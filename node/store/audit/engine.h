@@ -14,6 +14,7 @@ struct gs_audit_row {
     struct gs_audit_row *next;
     struct gs_audit_entry kept;
     bool summed;
+    uint16_t time_us, last_us; /* beyond the milliseconds; only a row that SQL has inserted has some */
     uint64_t last_ms;
     uint64_t count;
     uint64_t number; /* 0 lets the engine choose. In a copy, all rows have numbers, which ascend. */
@@ -62,7 +63,7 @@ struct gs_audit_engine {
 /* `audit.db` in the directory; without one (NULL) in memory. */
 int gs_audit_sqlite_open(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
                          struct gs_problem *problem);
-/* The table audit_log. Connects when there is something to do. */
+/* audit_log, in either layout. Connects when there is something to do. */
 int gs_audit_postgres_open(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
                            struct gs_problem *problem);
 

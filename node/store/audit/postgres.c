@@ -1,11 +1,15 @@
 /* The audit log in the table audit_log of the region's PostgreSQL: entries by binary COPY, sums added up by minute.
+ * In the compact layout, audit_log is a view of the tables that postgres_compact.h writes.
  *
  * A list of rows is one transaction, which also says in `audit_position` which list it was: whoever does not know what
  * became of a commit sends the list again, and finds it written. */
+#include "node/base/clock.h"
 #include "node/model/actor.h"
 #include "node/store/audit/engine.h"
+#include "node/store/audit/postgres_compact.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
+#include "node/store/postgres/layout.h"
 
 #include <globalstate/codec.h>
 
@@ -15,7 +19,7 @@
 /* 9999-12-31, in milliseconds: what comes later is no time of PostgreSQL. */
 #define LAST_MS UINT64_C(253402300799000)
 
-enum { TRIM_ROWS = 10000, SUM_COLUMNS = 10 };
+enum { TRIM_ROWS = 10000, SUM_COLUMNS = 10, FOLD_AFTER_MS = 2000 };
 
 /* The arrays for the statement add_sums. */
 struct sums {
@@ -27,14 +31,28 @@ struct sums {
 struct postgres_engine {
     struct gs_audit_engine base;
     struct gs_pg_link link;
-    char *url; /* owned */
+    char *url;                   /* owned */
+    const struct layout *layout; /* of the connected database */
+    /* Only the compact layout uses the rest. */
+    struct gs_audit_writer writer;
+    uint64_t open_minute; /* no earlier minute has sums that are not folded */
+    uint64_t fold_ms;     /* the earliest time for the next fold, on the monotonic clock */
 };
 
-static const struct {
-    const char *name;
-    const char *sql;
-} statements[] = {
-    {"begin_batch", "UPDATE audit_position SET batch = $1::bigint WHERE batch <> $1::bigint"},
+/* What differs between the layouts. The methods are those of the engine, which is connected. */
+struct layout {
+    const struct gs_pg_statement *statements;
+    int (*write)(struct postgres_engine *engine, const struct gs_audit_row *first, uint64_t batch);
+    int (*trim)(struct postgres_engine *engine, uint64_t before_ms);
+};
+
+#define SHOWN_COLUMNS                                                                                               \
+    "number, (extract(epoch FROM time) * 1000)::bigint, (extract(epoch FROM last) * 1000)::bigint, kind, subject, " \
+    "address, action, target, status, code, request_id, count"
+#define FIND_PLAYER "SELECT subject FROM audit_players WHERE id = decode($1::text, 'hex')"
+
+static const struct gs_pg_statement plain_statements[] = {
+    {"begin_batch", "UPDATE audit_position SET batch = $1::bigint WHERE batch <> $1::bigint", 0},
     {"add_sums",
      "INSERT INTO audit_log (time, last, kind, subject, address, action, target, status, code, request_id, count, "
      "minute) SELECT unnest($1::timestamptz[]), unnest($2::timestamptz[]), unnest($3::text[]), unnest($4::text[]), "
@@ -42,46 +60,49 @@ static const struct {
      "unnest($10::bigint[]) "
      "ON CONFLICT (minute, subject, kind, action, status, code) WHERE minute IS NOT NULL DO UPDATE SET "
      "count = audit_log.count + excluded.count, last = greatest(audit_log.last, excluded.last), "
-     "address = excluded.address"},
+     "address = excluded.address",
+     0},
+    /* The lower bound on `time` lets audit_log_by_time serve `since`: a sum ends in the minute in which it began. */
     {"query",
-     "SELECT number, (extract(epoch FROM time) * 1000)::bigint, (extract(epoch FROM last) * 1000)::bigint, kind, "
-     "subject, address, action, target, status, code, request_id, count FROM audit_log WHERE number < $1::bigint AND "
+     "SELECT " SHOWN_COLUMNS " FROM audit_log WHERE number < $1::bigint AND "
      "last >= to_timestamp($2::bigint / 1000.0) AND time <= to_timestamp($3::bigint / 1000.0) AND "
-     "($4::text = '' OR kind = $4::text) AND "
+     "($2::bigint = 0 OR time >= to_timestamp($2::bigint / 60000 * 60)) AND ($4::text = '' OR kind = $4::text) AND "
      "($5::text = '' OR ($9::text = '' AND subject = $5::text) OR "
      "($9::text <> '' AND subject IN ($5::text, $9::text))) AND "
-     "($6::text = '' OR starts_with(target, $6::text)) AND count >= $8::bigint ORDER BY number DESC LIMIT $7::bigint"},
-    {"find_player", "SELECT subject FROM audit_players WHERE id = decode($1::text, 'hex')"},
-    {"trim", "DELETE FROM audit_log WHERE number IN (SELECT number FROM audit_log WHERE "
-             "time < to_timestamp($1::bigint / 1000.0) LIMIT $2::bigint)"},
+     "($6::text = '' OR starts_with(target, $6::text)) AND count >= $8::bigint ORDER BY number DESC LIMIT $7::bigint",
+     0},
+    {"find_player", FIND_PLAYER, 0},
+    {"trim",
+     "DELETE FROM audit_log WHERE number IN (SELECT number FROM audit_log WHERE "
+     "time < to_timestamp($1::bigint / 1000.0) LIMIT $2::bigint)",
+     0},
+    {NULL, NULL, 0},
+};
+
+static const struct gs_pg_statement compact_statements[] = {
+    {"begin_batch",
+     "UPDATE audit_position SET batch = $1::bigint, number = number + $2::bigint WHERE batch <> $1::bigint "
+     "RETURNING number - $2::bigint + 1",
+     0},
+    {"begin_copy", "UPDATE audit_position SET number = $1::bigint RETURNING 0::bigint", 0},
+    {"query",
+     "SELECT DISTINCT ON (number) " SHOWN_COLUMNS " FROM (SELECT * FROM audit_search($1::bigint, $2::bigint, "
+     "$3::bigint, $4::text, array_remove(ARRAY[$5::text, CASE WHEN $9::text <> $5::text THEN $9::text ELSE '' END], "
+     "''), $6::text, $7::bigint, $8::bigint) "
+     "UNION ALL SELECT number, time, last, kind, subject, address, action, '', status, code, '', count, minute "
+     "FROM audit_open_sums WHERE $6::text = '' AND $4::text NOT IN ('write', 'admin') AND $4::text IN ('', kind) AND "
+     "minute BETWEEN $2::bigint / 60000 AND $3::bigint / 60000 AND number < $1::bigint AND "
+     "last >= audit_time($2::bigint) AND time <= audit_time($3::bigint) AND "
+     "($5::text = '' OR subject IN ($5::text, nullif($9::text, '')))) AS found ORDER BY number DESC LIMIT $7::bigint",
+     0},
+    {"find_player", FIND_PLAYER, 0},
+    {"trim", "SELECT audit_trim($1::bigint)::int::bigint", 0},
+    {"fold", "SELECT coalesce(audit_fold($1::bigint), -1)", 0},
+    {NULL, NULL, 0},
 };
 
 static struct postgres_engine *engine_of(struct gs_audit_engine *engine) {
     return (struct postgres_engine *)engine;
-}
-
-/* Plans are made for each question: which index serves it depends on what is asked for. */
-static int connect(struct postgres_engine *engine) {
-    struct gs_pg_link *link = &engine->link;
-    link->fails_fast = engine->base.fails_fast;
-    engine->base.reason = link->trouble;
-    if (link->conn != NULL) {
-        return 0;
-    }
-    int error = gs_pg_link_open(link, engine->url, "globalstate audit");
-    if (error == 0) {
-        error = gs_pg_session_check(link);
-    }
-    if (error == 0) {
-        error = gs_pg_link_command(link, "SET plan_cache_mode = force_custom_plan");
-    }
-    for (size_t i = 0; i < sizeof statements / sizeof statements[0] && error == 0; i++) {
-        error = gs_pg_link_prepare(link, statements[i].name, statements[i].sql);
-    }
-    if (error != 0) {
-        gs_pg_link_close(link); /* also before the store has made the schema */
-    }
-    return error == 0 ? 0 : GS_ESTORE;
 }
 
 static void put_sum(const struct gs_audit_row *row, struct sums *sums) {
@@ -177,42 +198,43 @@ static int write_numbered(struct postgres_engine *engine, const struct gs_audit_
             gs_pg_put_null(&rows);
         }
     }
-    int error = connect(engine);
-    if (error == 0) {
-        error = gs_pg_copy(&engine->link,
-                           "COPY audit_log (time, last, kind, subject, address, action, target, status, code, "
-                           "request_id, count, number, minute) FROM STDIN (FORMAT binary); "
-                           "SELECT setval(pg_get_serial_sequence('audit_log', 'number'), max(number)) FROM audit_log",
-                           &rows);
-    }
+    const int error =
+        gs_pg_copy(&engine->link,
+                   "COPY audit_log (time, last, kind, subject, address, action, target, status, code, "
+                   "request_id, count, number, minute) FROM STDIN (FORMAT binary); "
+                   "SELECT setval(pg_get_serial_sequence('audit_log', 'number'), max(number)) FROM audit_log",
+                   &rows);
     gs_buffer_close(&rows);
     return error;
 }
 
-static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *first, uint64_t batch) {
-    struct postgres_engine *engine = engine_of(base);
-    if (first != NULL && first->number > 0) {
+/* Ends a transaction that has failed, and returns the error for the engine's caller. */
+static int give_up(struct gs_pg_link *link, int error) {
+    if (link->conn == NULL) {
+        return error;
+    }
+    const bool hopeless = error != GS_ENOMEM && is_hopeless(link);
+    (void)gs_pg_link_command(link, "ROLLBACK"); /* the error that counts is the first */
+    return hopeless ? GS_EIO : GS_ESTORE;
+}
+
+static int write_plain(struct postgres_engine *engine, const struct gs_audit_row *first, uint64_t batch) {
+    if (first->number > 0) {
         return write_numbered(engine, first);
     }
     struct gs_buffer entries = {0};
     struct sums sums = {0};
-    int error = connect(engine);
-    for (const struct gs_audit_row *row = first; error == 0 && row != NULL; row = row->next) {
+    int error = GS_ESTORE;
+    for (const struct gs_audit_row *row = first; row != NULL; row = row->next) {
         if (row->summed) {
             put_sum(row, &sums);
         } else {
             put_entry(row, &entries);
         }
     }
-    if (error == 0 && (bind_sums(&sums) != 0 || entries.failed != 0)) {
-        error = GS_ESTORE;
-    } else if (error == 0) {
+    if (bind_sums(&sums) == 0 && entries.failed == 0) {
         error = write_transaction(&engine->link, batch, &entries, &sums);
-        if (error != 0 && engine->link.conn != NULL) {
-            bool hopeless = is_hopeless(&engine->link);
-            (void)gs_pg_link_command(&engine->link, "ROLLBACK"); /* the error that counts is the first */
-            error = hopeless ? GS_EIO : GS_ESTORE;
-        }
+        error = error != 0 ? give_up(&engine->link, error) : 0;
     }
     gs_buffer_close(&entries);
     for (int i = 0; i < SUM_COLUMNS; i++) {
@@ -221,17 +243,128 @@ static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *f
     return error;
 }
 
-static int trim(struct gs_audit_engine *base, uint64_t before_ms) {
-    struct postgres_engine *engine = engine_of(base);
+static int trim_plain(struct postgres_engine *engine, uint64_t before_ms) {
     struct gs_pg_parameters parameters = {.count = 0};
     gs_pg_add_number(&parameters, before_ms);
     gs_pg_add_number(&parameters, TRIM_ROWS);
     PGresult *result = NULL;
-    int error = connect(engine);
-    error = error != 0 ? error : gs_pg_link_run(&engine->link, "trim", &parameters, &result);
+    const int error = gs_pg_link_run(&engine->link, "trim", &parameters, &result);
     const bool more = error == 0 && strtol(PQcmdTuples(result), NULL, 10) == TRIM_ROWS;
     PQclear(result);
     return more ? 1 : error;
+}
+
+/* Runs a statement that takes one number and returns one. */
+static int call(struct gs_pg_link *link, const char *name, uint64_t argument, uint64_t *ret_number) {
+    struct gs_pg_parameters parameters = {.count = 0};
+    PGresult *result = NULL;
+    gs_pg_add_number(&parameters, argument);
+    const int error = gs_pg_link_run(link, name, &parameters, &result);
+    if (error == 0) {
+        *ret_number = gs_pg_number(result, 0, 0);
+    }
+    PQclear(result);
+    return error;
+}
+
+/* Sums of earlier minutes are complete, unless their counts are delayed or the clock was set back. */
+static uint64_t current_minute(void) {
+    return (gs_wall_ms() - FOLD_AFTER_MS) / GS_AUDIT_MINUTE_MS;
+}
+
+static int write_compact(struct postgres_engine *engine, const struct gs_audit_row *first, uint64_t batch) {
+    struct gs_pg_link *link = &engine->link;
+    uint64_t count = 0;
+    uint64_t last_number = 0;
+    uint64_t oldest = UINT64_MAX;
+    for (const struct gs_audit_row *row = first; row != NULL; row = row->next, count++) {
+        const uint64_t minute = row->kept.time_ms / GS_AUDIT_MINUTE_MS;
+        oldest = row->summed && minute < oldest ? minute : oldest;
+        last_number = row->number;
+    }
+    engine->open_minute = oldest < engine->open_minute ? oldest : engine->open_minute;
+    if (oldest < current_minute()) { /* more of them may follow, and each would undo the fold */
+        engine->fold_ms = gs_mono_ms() + FOLD_AFTER_MS;
+    }
+    struct gs_pg_parameters parameters = {.count = 0};
+    PGresult *begun = NULL;
+    gs_pg_add_number(&parameters, last_number > 0 ? last_number : batch);
+    if (last_number == 0) {
+        gs_pg_add_number(&parameters, count);
+    }
+    int error = gs_pg_link_command(link, "BEGIN");
+    error =
+        error != 0 ? error : gs_pg_link_run(link, last_number > 0 ? "begin_copy" : "begin_batch", &parameters, &begun);
+    if (error == 0 && PQntuples(begun) > 0) {
+        error = gs_audit_writer_write(&engine->writer, link, first, gs_pg_number(begun, 0, 0));
+    }
+    PQclear(begun);
+    error = error != 0 ? error : gs_pg_link_command(link, "COMMIT");
+    if (error != 0) {
+        gs_audit_writer_forget(&engine->writer);
+    }
+    return error != 0 ? give_up(link, error) : 0;
+}
+
+static int trim_compact(struct postgres_engine *engine, uint64_t before_ms) {
+    uint64_t more = 0;
+    gs_audit_writer_expire(&engine->writer, before_ms);
+    const int error = call(&engine->link, "trim", before_ms, &more);
+    return error != 0 ? error : (int)more;
+}
+
+static const struct layout plain = {plain_statements, write_plain, trim_plain};
+static const struct layout compact = {compact_statements, write_compact, trim_compact};
+
+/* Plans are made for each question: which index serves it depends on what is asked for. */
+static int connect(struct postgres_engine *engine) {
+    struct gs_pg_link *link = &engine->link;
+    link->fails_fast = engine->base.fails_fast;
+    engine->base.reason = link->trouble;
+    if (link->conn != NULL) {
+        return 0;
+    }
+    gs_audit_writer_forget(&engine->writer); /* the server may be a standby that lacks the last commits */
+    int error = gs_pg_link_open(link, engine->url, "globalstate audit");
+    error = error != 0 ? error : gs_pg_session_check(link);
+    error = error != 0 ? error : gs_pg_layout_read(link);
+    error = error != 0 ? error : gs_pg_link_command(link, "SET plan_cache_mode = force_custom_plan; SET jit = off");
+    engine->layout = link->is_compact ? &compact : &plain;
+    engine->open_minute = link->is_compact ? 0 : UINT64_MAX;
+    for (const struct gs_pg_statement *each = engine->layout->statements; error == 0 && each->name != NULL; each++) {
+        error = gs_pg_link_prepare(link, each->name, each->sql);
+    }
+    if (error != 0) {
+        gs_pg_link_close(link); /* also before the store has made the schema */
+    }
+    return error == 0 ? 0 : GS_ESTORE;
+}
+
+static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *first, uint64_t batch) {
+    struct postgres_engine *engine = engine_of(base);
+    const int error = connect(engine);
+    return error != 0 || first == NULL ? error : engine->layout->write(engine, first, batch);
+}
+
+static int trim(struct gs_audit_engine *base, uint64_t before_ms) {
+    struct postgres_engine *engine = engine_of(base);
+    const int error = connect(engine);
+    return error != 0 ? error : engine->layout->trim(engine, before_ms);
+}
+
+/* Folds the counts of one minute that has ended. audit_log shows the same rows before and after, so a failure only
+ * postpones it. */
+static bool fold(struct gs_audit_engine *base) {
+    struct postgres_engine *engine = engine_of(base);
+    const uint64_t minute = current_minute();
+    if (engine->link.conn == NULL || engine->open_minute >= minute || gs_mono_ms() < engine->fold_ms) {
+        return false;
+    }
+    if (connect(engine) != 0 || call(&engine->link, "fold", minute, &engine->open_minute) != 0) {
+        engine->fold_ms = gs_mono_ms() + GS_AUDIT_MINUTE_MS;
+        return false;
+    }
+    return engine->open_minute < minute;
 }
 
 static struct gs_slice column(const PGresult *rows, int row, int index) {
@@ -335,12 +468,13 @@ static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query 
 static void close_engine(struct gs_audit_engine *base) {
     struct postgres_engine *engine = engine_of(base);
     gs_pg_link_close(&engine->link);
+    gs_audit_writer_forget(&engine->writer);
     free(engine->url);
     free(engine);
 }
 
 static const struct gs_audit_engine_methods methods = {
-    .local = false, .write = write_rows, .trim = trim, .query = query_rows, .close = close_engine};
+    .local = false, .write = write_rows, .trim = trim, .query = query_rows, .tend = fold, .close = close_engine};
 
 int gs_audit_postgres_open(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
                            struct gs_problem *problem) {
@@ -384,10 +518,8 @@ static int visit_row(void *context, const PGresult *result) {
 }
 
 int gs_audit_postgres_scan(const char *url, const char *directory, struct gs_audit_scan *scan) {
-    static const char sql[] =
-        "SELECT number, (extract(epoch FROM time) * 1000)::bigint, (extract(epoch FROM last) * 1000)::bigint, kind, "
-        "subject, address, action, target, status, code, request_id, count, minute, "
-        "(SELECT max(number) FROM audit_log) FROM audit_log ORDER BY number";
+    static const char sql[] = "SELECT " SHOWN_COLUMNS ", minute, "
+                              "(SELECT max(number) FROM audit_log) FROM audit_log ORDER BY number";
     struct gs_pg_link link = {0};
     uint64_t count = 0;
     (void)directory;
