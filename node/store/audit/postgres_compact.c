@@ -1,8 +1,8 @@
 #include "node/store/audit/postgres_compact.h"
 
+#include "node/base/assertion.h"
 #include "node/store/postgres/copy.h"
 
-#include <assert.h>
 #include <sodium.h>
 #include <string.h>
 
@@ -339,7 +339,7 @@ static int prepare_minutes(struct gs_pg_link *link, const struct gs_audit_row *f
 
 int gs_audit_writer_write(struct gs_audit_writer *writer, struct gs_pg_link *link, const struct gs_audit_row *first,
                           uint64_t number) {
-    assert(first != NULL && (first->number > 0 || number > 0));
+    GS_ASSERT(first != NULL && (first->number > 0 || number > 0));
     if (writer->names[0].count + writer->names[1].count > NAMES_MAX ||
         first->kept.time_ms / DAY_MS > writer->last_day) {
         gs_audit_writer_forget(writer);
