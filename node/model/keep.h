@@ -30,6 +30,7 @@ enum {
     GS_KEEP_LARGE = 256 * 1024,    /* a state of so many bytes is stored in pieces, and the core has no hash of it */
     GS_KEEP_BEHIND_EVENTS = 50000, /* changes that a start may have to replay, before `low` is moved on */
     GS_KEEP_BEHIND_MS = 30000,     /* … and how old they may be */
+    GS_KEEP_STRETCH_MAX = 4,       /* both bounds are up to so many times as high while aggregates change repeatedly */
     GS_KEEP_BUSY_EVENTS = 400000,  /* the most changes that heavy traffic raises that bound to: gs_keep_slack */
     GS_KEEP_BUSY_SECONDS = 15,
     GS_KEEP_KEYS = 2048,              /* so many new idempotency keys make a checkpoint due */

@@ -3,3 +3,6 @@
 --
 -- From this version on, checkpointed states may also be compressed, which earlier programs cannot read.
 CREATE FUNCTION layout() RETURNS text LANGUAGE sql STABLE AS $$ SELECT 'plain' $$;
+
+-- The node compresses state bodies itself (node/store/index/body.h). Existing values stay as they are.
+ALTER TABLE aggregate_states ALTER body SET STORAGE EXTERNAL;

@@ -16,7 +16,7 @@ from benchmark_sides import NodeSide, RedisSide, Side, wait_quiet
 from benchmark_table import Turn, failures
 from support import realistic
 
-CHECKPOINT_SECONDS = 31  # A node stores a changed state after 30 s at the earliest, unless it has a backlog.
+CHECKPOINT_SECONDS = 121  # A node stores a changed state after 30 to 120 s, unless it has a backlog.
 IDLE_SECONDS = 8
 AFTERMATH_SECONDS = 1  # for the hashing and indexing that follow a write
 # What the node does for a purchase: idempotency, the balance check, three increments, history, and a notification.

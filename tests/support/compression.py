@@ -35,10 +35,27 @@ def decompress(content: bytes, start: int = 0) -> bytes:
             return b"".join(parts)
 
 
+def unfiltered(state: bytes) -> bytes:
+    """Reverts the filter of a state's body (node/store/index/body.h)."""
+    numbers = [0, 0]
+
+    def revert(found: "re.Match[bytes]") -> bytes:
+        tag, size = found[0][:1], len(found[0]) - 1
+        if size > 2 or found.start() + 2 >= len(state):
+            return found[0]
+        numbers.append((int.from_bytes(found[0][1:], "big") + numbers[-2]) % 256 ** size)
+        return tag + numbers[-1].to_bytes(size, "big")
+
+    return re.sub(rb"\xcc.|\xcd..|\xcf.{0,8}", revert, state, flags=re.DOTALL)
+
+
 def expanded(content: bytes) -> bytes:
     """The bytes, followed by the contents of all zstd frames in them."""
-    return b"\0".join([content, *(expanded(decompress(content, found.start()))
-                                  for found in re.finditer(re.escape(MAGIC), content))])
+    parts = [content]
+    for found in re.finditer(re.escape(MAGIC), content):
+        inner = decompress(content, found.start())
+        parts += [expanded(inner), unfiltered(inner) if content[found.start() - 1] == 1 else b""]
+    return b"\0".join(parts)
 
 
 def compressed_values(path: str) -> list[bytes]:

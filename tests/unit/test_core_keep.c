@@ -1,11 +1,14 @@
 /* What makes a start short: states are kept, the more at once the more it would have to replay, and what can be done
  * while the node serves is done then. */
 #include "gossip/snapshot.h"
+#include "node/core/log/checkpoint.h"
 #include "node/core/storage.h"
+#include "node/model/retention.h"
 #include "node/store/index/state_row.h"
 #include "tests/unit/core_fixture.h"
 
 #include <stdio.h>
+#include <string.h>
 
 enum { AGGREGATES = 1200 };
 
@@ -306,7 +309,7 @@ static void test_large_checkpoints_are_rarer(void **state) {
     assert_int_equal(gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &record), 0);
     assert_int_equal(gs_batch_parse_head(record.batch.bytes, record.batch.length, &head), 0);
     struct gs_origin_state *author = gs_registry_find(fixture->core, &fixture->authors[0].origin);
-    for (head.first_seq = UINT64_C(1) << 32; author->witness.count < WITNESS_MAX; head.first_seq++) {
+    for (head.first_seq = UINT64_C(1) << 32; author->witness.count < WITNESS_MAX; head.first_seq += UINT64_C(1) << 32) {
         assert_int_equal(gs_witness_note(fixture->core, author, &head), 0);
     }
     fixture->core->config.keep.behind_ms = 1;
@@ -336,6 +339,99 @@ static void test_states_that_are_nearly_due_share_a_checkpoint(void **state) {
     assert_int_equal(kept(fixture), 2);
 }
 
+enum { ACTIVE = 500, ROUNDS = 9 };
+
+/* Stores all earlier changes, and then changes `aggregates` aggregates in turn, ACTIVE * `rounds` times in all. */
+static void play(struct core_fixture *fixture, uint32_t aggregates, uint32_t rounds, const char *ops) {
+    static char ids[ACTIVE][12];
+    gs_keep_flush(fixture->core);
+    while (kept(fixture) > 0) {
+    }
+    for (uint32_t round = 0; round < rounds; round++) {
+        int answered = 0;
+        struct gs_command *command = core_write_new(ACTIVE, &answered);
+        for (uint32_t i = 0; i < ACTIVE; i++) {
+            (void)snprintf(ids[i], sizeof ids[i], "a%u", (round * ACTIVE + i) % aggregates);
+            core_write_set(command, i, ids[i], ops);
+        }
+        core_ask(fixture, command);
+        core_settle(fixture);
+        assert_int_equal(command->error, 0);
+        gs_command_free(command);
+    }
+}
+
+/* Returns after how many times GS_KEEP_BEHIND_MS the core stores the changes, and lets it do so. */
+static uint64_t intervals_until_stored(struct core_fixture *fixture) {
+    const uint64_t wait_ms = gs_keep_deadline(fixture->core) - fixture->mono_ms;
+    core_tick(fixture, wait_ms - 1);
+    assert_null(fixture->update.keep);
+    assert_int_not_equal(kept(fixture), 0);
+    return (wait_ms + GS_KEEP_BEHIND_MS / 2) / GS_KEEP_BEHIND_MS;
+}
+
+#define INCREMENT "[{'op':'increment','path':'/n','by':1}]"
+
+static void test_only_repeated_small_changes_wait_longer(void **state) {
+    struct core_fixture *fixture = *state;
+    char large[2100];
+    (void)snprintf(large, sizeof large, "[{'op':'set','path':'/text','value':'%02000d'}]", 0);
+    play(fixture, ACTIVE, ROUNDS, INCREMENT);
+    assert_int_equal(intervals_until_stored(fixture), GS_KEEP_STRETCH_MAX);
+    play(fixture, ACTIVE, 3, INCREMENT);
+    assert_int_equal(intervals_until_stored(fixture), 1);
+    play(fixture, ACTIVE * ROUNDS, ROUNDS, INCREMENT);
+    assert_int_equal(intervals_until_stored(fixture), 1);
+    play(fixture, ACTIVE, ROUNDS, large);
+    assert_int_equal(intervals_until_stored(fixture), 1);
+}
+
+static void test_repairs_and_short_retention_do_not_wait_longer(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_core *core = fixture->core;
+    struct gs_retention retention;
+    play(fixture, ACTIVE, ROUNDS, INCREMENT);
+    const struct gs_cell *first = core->keep->behind_oldest;
+    const struct gs_retention *configured = core->config.retention;
+    core->config.retention = &retention;
+    assert_int_equal(gs_retention_parse("combat=30d", &retention, NULL), 0);
+    assert_int_equal(gs_keep_stretch(core, first), GS_KEEP_STRETCH_MAX);
+    assert_int_equal(gs_retention_parse("30d,combat=1m", &retention, NULL), 0);
+    assert_int_equal(gs_keep_stretch(core, first), 1);
+    core->config.retention = configured;
+    gs_keep_touch_repaired(core, core->keep->behind_newest);
+    assert_int_equal(intervals_until_stored(fixture), 1);
+}
+
+static void test_standbys_keep_the_bound_on_replayed_changes(void **state) {
+    struct core_fixture *fixture = *state;
+    play(fixture, ACTIVE, ROUNDS, INCREMENT);
+    fixture->core->config.keep.behind_events = fixture->core->config.keep.busy_events = ACTIVE * ROUNDS / 2;
+    assert_int_equal(kept(fixture), 0);
+    fixture->core->config.has_standbys = true;
+    assert_int_not_equal(kept(fixture), 0);
+}
+
+/* The checkpoint of a snapshot must stay readable for release 0.7, which knows no differences. */
+static void test_only_local_checkpoints_have_differences(void **state) {
+    struct core_fixture *fixture = *state;
+    const gs_origin self = gs_core_origin(fixture->core);
+    const uint8_t released[] = {0x9c, 0xc4, GS_ORIGIN_SIZE, self.bytes[0], self.bytes[1], self.bytes[2]};
+    for (int is_local = 0; is_local < 2; is_local++) {
+        struct gs_keep *keep = calloc(1, sizeof *keep);
+        assert_non_null(keep);
+        assert_int_equal(is_local ? gs_checkpoint_write(fixture->core, NULL, keep)
+                                  : gs_checkpoint_write_snapshot(fixture->core, NULL, 1, keep),
+                         0);
+        bool is_found = false;
+        for (size_t at = 0; at + sizeof released <= keep->core.length; at++) {
+            is_found = is_found || memcmp(keep->core.bytes + at, released, sizeof released) == 0;
+        }
+        assert_int_equal(is_found, !is_local);
+        gs_keep_free(keep);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_what_is_old_is_kept_by_and_by, open_with_many, close_fixture),
@@ -362,6 +458,12 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_states_from_before_a_snapshot_stay_stored, core_setup_one_linked,
                                         core_teardown),
         cmocka_unit_test_setup_teardown(test_large_checkpoints_are_rarer, core_setup_one_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_only_repeated_small_changes_wait_longer, open_with_many, close_fixture),
+        cmocka_unit_test_setup_teardown(test_repairs_and_short_retention_do_not_wait_longer, open_with_many,
+                                        close_fixture),
+        cmocka_unit_test_setup_teardown(test_standbys_keep_the_bound_on_replayed_changes, open_with_many,
+                                        close_fixture),
+        cmocka_unit_test_setup_teardown(test_only_local_checkpoints_have_differences, open_with_many, close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -176,7 +176,7 @@ static int warm(struct gs_core *core, struct gs_cell *cell, const struct gs_core
         return error;
     }
     if (item->is_rebuilt) {
-        gs_keep_touch(core, cell);
+        gs_keep_touch_repaired(core, cell);
     }
     gs_cold_follow(core, cell);
     if (gs_timers_loaded(core, cell) != 0) {

@@ -55,7 +55,7 @@ bool gs_scan_repair(struct gs_core *core, struct gs_slice type, struct gs_slice 
     struct gs_cell *cell = gs_cell_find(core, type, id);
     const int error = cell != NULL ? gs_cold_fetch(core, cell) : GS_ENOTFOUND;
     if (error == 0) {
-        gs_keep_touch(core, cell);
+        gs_keep_touch_repaired(core, cell);
         core->cold->scan.rebuilt = cell;
         core->cold->scan.keeps = core->cold->keeps;
     }

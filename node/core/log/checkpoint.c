@@ -5,6 +5,7 @@
  *   origin     := [origin id, incarnation, key, clock_last, seq, hash, signature, [id, seq, hash, …], known_from,
  *                  [first_seq, number of the origin, seq, …],     what it had witnessed; how that grew (witness.c)
  *                  end_count, [seq, hash, …]]                    where its newest batches ended, oldest first
+ *                  A further nil at its end says that the dependency history is written as differences.
  *   idempotency entry := [name, request, origin, seq, clock, [version, …]]
  *   ledger entry      := [fingerprint, bytes of the type, bytes of the id, bytes]
  *
@@ -38,16 +39,18 @@
 #include <string.h>
 
 enum { CHECKPOINT_VERSION = 5, CHECKPOINT_VERSION_OPEN = 4, CHECKPOINT_VERSION_BARE = 3, COLD_AT_ONCE = 64 };
+enum { ORIGIN_PARTS = 12 };
 
 static void write_bin(struct gs_buffer *out, const void *bytes, size_t size) {
     gs_write_bin(out, bytes, size);
 }
 
-static void write_origin(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_buffer *out) {
+static void write_origin(const struct gs_core *core, const struct gs_origin_state *origin, bool is_local,
+                         struct gs_buffer *out) {
     static const struct gs_head none;
     const struct gs_head *found = gs_vector_find(&core->origins.applied, &origin->origin);
     const struct gs_head *head = found != NULL ? found : &none;
-    gs_write_array(out, 12);
+    gs_write_array(out, is_local ? ORIGIN_PARTS + 1 : ORIGIN_PARTS);
     write_bin(out, origin->origin.bytes, GS_ORIGIN_SIZE);
     write_bin(out, origin->incarnation.bytes, GS_INCARNATION_SIZE);
     write_bin(out, origin->key.bytes, sizeof origin->key.bytes);
@@ -56,7 +59,7 @@ static void write_origin(const struct gs_core *core, const struct gs_origin_stat
     write_bin(out, head->hash.bytes, GS_HASH_SIZE);
     write_bin(out, origin->tail_signature, GS_SIGNATURE_SIZE);
     gs_heads_write(&origin->witnessed, out);
-    gs_witness_write(&origin->witness, out);
+    gs_witness_write(&origin->witness, is_local, out);
     uint64_t kept = origin->end_count < ENDS_KEPT ? origin->end_count : ENDS_KEPT;
     gs_write_uint(out, origin->end_count);
     gs_write_array(out, (uint32_t)(2 * kept));
@@ -64,10 +67,14 @@ static void write_origin(const struct gs_core *core, const struct gs_origin_stat
         gs_write_uint(out, origin->ends[i % ENDS_KEPT].seq);
         write_bin(out, origin->ends[i % ENDS_KEPT].hash.bytes, GS_HASH_SIZE);
     }
+    if (is_local) {
+        gs_write_nil(out);
+    }
 }
 
-/* The journals of `keep` have been written. */
-static int write_core(struct gs_core *core, const struct gs_digest_tree *attested, struct gs_keep *keep) {
+/* The journals of `keep` have been written. A local checkpoint is never sent to a peer. */
+static int write_core(struct gs_core *core, const struct gs_digest_tree *attested, bool is_local,
+                      struct gs_keep *keep) {
     struct gs_buffer *out = &keep->core;
     gs_manifest_write_scope(gs_core_scope(core), out);
     gs_write_array(out, 6);
@@ -77,7 +84,7 @@ static int write_core(struct gs_core *core, const struct gs_digest_tree *atteste
     gs_write_array(out, gs_witness_number(core)); /* those without a batch are not in the log yet */
     for (uint32_t i = 0; i < core->origins.count; i++) {
         if (gs_vector_seq(&core->origins.applied, &core->origins.list[i]->origin) > 0) {
-            write_origin(core, core->origins.list[i], out);
+            write_origin(core, core->origins.list[i], is_local, out);
         }
     }
     int error = gs_base_write_attestation(core, attested, out);
@@ -95,7 +102,7 @@ int gs_checkpoint_write(struct gs_core *core, const struct gs_digest_tree *attes
     core->keep->idempotency = keep->journals[GS_KEEP_IDEMPOTENCY].last;
     core->keep->ledger = keep->journals[GS_KEEP_LEDGER].last;
     gs_idempotency_note_checkpoint(core);
-    return write_core(core, attested, keep);
+    return write_core(core, attested, true, keep);
 }
 
 static void read_ends(struct gs_reader *reader, struct gs_origin_state *state) {
@@ -112,7 +119,10 @@ static int read_origin(struct gs_core *core, struct gs_reader *reader) {
     struct gs_head head;
     gs_incarnation incarnation;
     gs_public_key key;
-    gs_read_array_exact(reader, 12);
+    const uint32_t parts = gs_read_array(reader, ORIGIN_PARTS + 1);
+    if (parts < ORIGIN_PARTS) {
+        gs_reader_fail(reader, GS_EFORMAT);
+    }
     gs_read_bin_exact(reader, head.origin.bytes, GS_ORIGIN_SIZE);
     gs_read_bin_exact(reader, incarnation.bytes, GS_INCARNATION_SIZE);
     gs_read_bin_exact(reader, key.bytes, sizeof key.bytes);
@@ -137,10 +147,13 @@ static int read_origin(struct gs_core *core, struct gs_reader *reader) {
     memcpy(state->anchor_signature, state->tail_signature, GS_SIGNATURE_SIZE);
     int error = gs_heads_read(reader, &state->witnessed);
     if (error == 0) {
-        error = gs_witness_read(reader, &state->witness);
+        error = gs_witness_read(reader, parts > ORIGIN_PARTS, &state->witness);
     }
     if (error == 0) {
         read_ends(reader, state);
+    }
+    if (parts > ORIGIN_PARTS) {
+        gs_read_nil(reader);
     }
     if (error == 0 && reader->error == 0) {
         error = gs_registry_restore_head(core, &head);
@@ -385,5 +398,5 @@ int gs_checkpoint_write_snapshot(struct gs_core *core, const struct gs_digest_tr
     GS_ASSERT(keys_max > 0);
     gs_idempotency_write_journal(core, 0, keys_max, &keep->journals[GS_KEEP_IDEMPOTENCY]);
     gs_ledger_write_journal(core, 0, &keep->journals[GS_KEEP_LEDGER]);
-    return write_core(core, attested, keep);
+    return write_core(core, attested, false, keep);
 }

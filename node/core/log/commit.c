@@ -42,6 +42,7 @@ int gs_group_seal(struct gs_core *core, struct gs_update *update) {
     commit->number = group->number;
     commit->count = group->record_count;
     commit->records = group->records;
+    gs_keep_note_logged(core, group->records.length);
     group->records = (struct gs_buffer){0};
     update->has_commit = true;
     core->log.flight = *group;

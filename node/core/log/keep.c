@@ -62,10 +62,16 @@ static void measure_rate(struct gs_core *core) {
     }
 }
 
-/* How many changes a start may have to replay. */
-static uint64_t behind_max(const struct gs_core *core) {
-    uint64_t slack = gs_keep_slack(core);
-    return slack > 0 ? slack : core->config.keep.behind_events;
+/* How many changes a start may have to replay. A takeover is a start, so that bound is not stretched for standbys. */
+static uint64_t behind_max(const struct gs_core *core, const struct gs_cell *first) {
+    const uint64_t slack = gs_keep_slack(core);
+    const uint64_t usual =
+        core->config.keep.behind_events * (core->config.has_standbys ? 1 : gs_keep_stretch(core, first));
+    return slack > usual ? slack : usual;
+}
+
+static uint64_t behind_max_ms(const struct gs_core *core, const struct gs_cell *first) {
+    return core->config.keep.behind_ms * gs_keep_stretch(core, first);
 }
 
 /* Every checkpoint repeats the dependency histories of all origins, which reach 80 KB each. Checkpoints are therefore
@@ -88,6 +94,7 @@ static void unlink_cell(struct gs_core *core, struct gs_cell *cell) {
     *(cell->warm->behind_newer != NULL ? &cell->warm->behind_newer->warm->behind_older : &core->keep->behind_newest) =
         cell->warm->behind_older;
     cell->behind = false;
+    core->keep->behind_count--;
 }
 
 /* Would looking back from here take long? */
@@ -119,15 +126,16 @@ static bool is_late(const struct gs_core *core, uint64_t ahead_ms) {
     const struct gs_cell *first = first_behind(core);
     return first != NULL &&
            (gs_cold_is_under_pressure(core) || first->warm->behind_changes < core->keep->flush_changes ||
-            core->keep->changes - first->warm->behind_changes >= behind_max(core) ||
-            core->mono_ms + ahead_ms - first->warm->behind_mono_ms >= core->config.keep.behind_ms);
+            core->keep->changes - first->warm->behind_changes >= behind_max(core, first) ||
+            core->mono_ms + ahead_ms - first->warm->behind_mono_ms >= behind_max_ms(core, first));
 }
 
 /* How many states go into the next keep. */
 static uint32_t states_at_once(const struct gs_core *core) {
     const struct gs_cell *first = first_behind(core);
-    uint64_t behind = first != NULL ? core->keep->changes - first->warm->behind_changes : 0;
-    uint64_t count = GS_KEEP_STATES * behind / behind_max(core);
+    uint64_t count =
+        first != NULL ? GS_KEEP_STATES * (core->keep->changes - first->warm->behind_changes) / behind_max(core, first)
+                      : 0;
     return count < GS_KEEP_STATES ? GS_KEEP_STATES : count < GS_KEEP_STATES_MAX ? (uint32_t)count : GS_KEEP_STATES_MAX;
 }
 
@@ -214,7 +222,8 @@ static int add_neighbors(struct gs_core *core, struct gs_keep *keep, const struc
     const struct gs_order *order = &core->cells.listed;
     const uint64_t age = age_of(core, cell);
     /* Under memory pressure, the oldest changes come first, because their states are the next to be evicted. */
-    if (!cell->listed || gs_cold_is_under_pressure(core) || age < order->count / NEIGHBOR_DENSITY) {
+    if (!cell->listed || gs_cold_is_under_pressure(core) || age < order->count / NEIGHBOR_DENSITY ||
+        gs_aggregate_bytes(cell->aggregate) >= NEIGHBOR_BYTES) {
         return 0;
     }
     struct gs_order_place place;
@@ -259,8 +268,8 @@ static uint64_t speed_of_full(const struct gs_core *core) {
         first->warm->behind_changes < core->keep->flush_changes || gs_erasures_need_checkpoint(core)) {
         return FULL_SPEED;
     }
-    const uint64_t by_changes = FULL_SPEED * age_of(core, first) / behind_max(core);
-    const uint64_t by_time = FULL_SPEED * (core->mono_ms - first->warm->behind_mono_ms) / core->config.keep.behind_ms;
+    const uint64_t by_changes = FULL_SPEED * age_of(core, first) / behind_max(core, first);
+    const uint64_t by_time = FULL_SPEED * (core->mono_ms - first->warm->behind_mono_ms) / behind_max_ms(core, first);
     const uint64_t lag = by_changes > by_time ? by_changes : by_time;
     return lag <= FULL_SPEED ? 1 : lag - FULL_SPEED < FULL_SPEED ? lag - FULL_SPEED + 1 : FULL_SPEED;
 }
@@ -351,7 +360,7 @@ uint64_t gs_keep_deadline(const struct gs_core *core) {
     }
     const struct gs_cell *first = first_behind(core);
     uint64_t late =
-        first != NULL ? first->warm->behind_mono_ms + core->config.keep.behind_ms : core->keep->next_large_mono_ms;
+        first != NULL ? first->warm->behind_mono_ms + behind_max_ms(core, first) : core->keep->next_large_mono_ms;
     return has_work(core) || late < core->keep->next_mono_ms ? core->keep->next_mono_ms : late;
 }
 
@@ -449,6 +458,7 @@ static void undo(struct gs_core *core) {
         struct gs_cell *cell = undo->cells[i];
         unlink_cell(core, cell);
         cell->behind = true;
+        core->keep->behind_count++;
         cell->warm->behind_position = skipped < undo->position ? skipped : undo->position;
         cell->warm->behind_changes = cell->warm->behind_mono_ms = 0;
         cell->warm->behind_older = NULL;

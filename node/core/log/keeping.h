@@ -27,8 +27,19 @@ void gs_keep_policy_fill(struct gs_keep_policy *policy);
  * traffic, up to the policy's `busy_events`. A restart after a crash under such traffic replays correspondingly
  * more. */
 uint64_t gs_keep_slack(const struct gs_core *core);
+/* Returns the factor, from 1 to GS_KEEP_STRETCH_MAX, by which the policy's bounds are raised for the queued cell
+ * `first`.
+ *
+ * A later checkpoint saves work only if the same aggregates change again, and it lengthens a start by the bytes that
+ * were logged meanwhile. The factor therefore grows with the changes per queued aggregate, and falls with their mean
+ * size. It is 1 for a small backlog, and while a start, a repair or a short retention period waits for a checkpoint. */
+uint64_t gs_keep_stretch(const struct gs_core *core, const struct gs_cell *first);
 /* Queues an aggregate for a checkpoint. Call after an event was applied to it. */
 void gs_keep_touch(struct gs_core *core, struct gs_cell *cell);
+/* Queues an aggregate whose stored state is damaged, and has it replaced within the unstretched bounds. */
+void gs_keep_touch_repaired(struct gs_core *core, struct gs_cell *cell);
+/* Counts the bytes of a commit's records, which a start may have to replay. */
+void gs_keep_note_logged(struct gs_core *core, size_t bytes);
 /* True if the core knows the hash of the aggregate's stored state. */
 bool gs_keep_has_hash(const struct gs_cell *cell);
 /* Has a later checkpoint store the aggregate's marks again, because an index has added values to them. Returns 0 or

@@ -15,6 +15,9 @@ struct gs_keeping {
     uint64_t flush_changes;        /* changes made before `changes` reached this value need a checkpoint at once */
     struct gs_cell *behind_oldest; /* the queue of aggregates that have changed since their last checkpoint */
     struct gs_cell *behind_newest;
+    uint64_t behind_count;   /* the length of that queue */
+    uint64_t prompt_changes; /* changes made before `changes` reached this value wait only for the unstretched bounds */
+    uint64_t logged_bytes;   /* of the records that this core has handed to the store */
     struct gs_cell *far[GS_KEEP_STATES]; /* aggregates with many events since their last checkpoint */
     uint32_t far_count;
     struct gs_cell **renewed; /* the aggregates whose stored marks are outdated; the array is owned */

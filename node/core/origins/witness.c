@@ -93,17 +93,36 @@ bool gs_witness_at(const struct gs_core *core, const struct gs_origin_state *ori
     return true;
 }
 
-void gs_witness_write(const struct gs_witness *witness, struct gs_buffer *out) {
+/* In the encoding as differences, each sequence number counts from the previous one of its kind,
+ * modulo 2^64. Origins whose numbers are equal modulo DIFFERENCE_BASES share that previous number. */
+enum { DIFFERENCE_BASES = 64 };
+
+struct bases {
+    uint64_t first_seq, seqs[DIFFERENCE_BASES];
+};
+
+static void advance_bases(struct bases *bases, const struct gs_witness_step *step, uint32_t number) {
+    bases->first_seq = step->first_seq;
+    bases->seqs[number % DIFFERENCE_BASES] = step->seq;
+}
+
+void gs_witness_write(const struct gs_witness *witness, bool as_differences, struct gs_buffer *out) {
+    struct bases bases = {0};
     gs_write_uint(out, witness->known_from);
     gs_write_array(out, 3 * witness->count);
     for (uint32_t i = 0; i < witness->count; i++) {
-        gs_write_uint(out, witness->steps[i].first_seq);
-        gs_write_uint(out, witness->steps[i].of->number);
-        gs_write_uint(out, witness->steps[i].seq);
+        const struct gs_witness_step *step = &witness->steps[i];
+        gs_write_uint(out, step->first_seq - bases.first_seq);
+        gs_write_uint(out, step->of->number);
+        gs_write_uint(out, step->seq - bases.seqs[step->of->number % DIFFERENCE_BASES]);
+        if (as_differences) {
+            advance_bases(&bases, step, step->of->number);
+        }
     }
 }
 
-int gs_witness_read(struct gs_reader *reader, struct gs_witness *witness) {
+int gs_witness_read(struct gs_reader *reader, bool as_differences, struct gs_witness *witness) {
+    struct bases bases = {0};
     witness->known_from = gs_read_uint(reader);
     for (uint32_t left = gs_read_array(reader, 3 * WITNESS_MAX); left >= 3 && reader->error == 0; left -= 3) {
         if (gs_array_reserve((void **)&witness->steps, &witness->capacity, witness->count, sizeof *witness->steps) !=
@@ -111,9 +130,12 @@ int gs_witness_read(struct gs_reader *reader, struct gs_witness *witness) {
             return GS_ENOMEM;
         }
         struct gs_witness_step *step = &witness->steps[witness->count++];
-        *step = (struct gs_witness_step){.first_seq = gs_read_uint(reader)};
+        *step = (struct gs_witness_step){.first_seq = bases.first_seq + gs_read_uint(reader)};
         step->number = gs_read_u32(reader, GS_VECTOR_MAX);
-        step->seq = gs_read_uint(reader);
+        step->seq = bases.seqs[step->number % DIFFERENCE_BASES] + gs_read_uint(reader);
+        if (as_differences) {
+            advance_bases(&bases, step, step->number);
+        }
     }
     return 0;
 }

@@ -53,6 +53,7 @@ struct gs_warm {
     uint64_t loaded_mono_ms; /* when the state was loaded; 0: it was not loaded, or has been used since */
     uint32_t kept_bytes;     /* the size of the aggregate's state in its last checkpoint */
     uint32_t behind_updated; /* the time of the last event in that checkpoint, in seconds; valid if `behind` */
+    uint32_t behind_kib;     /* gs_keeping.logged_bytes in KiB at the first event that is in no checkpoint; it wraps */
     uint16_t dirty_kib;      /* the cost of rehashing the aggregate, as counted in gs_digest.backlog_kib */
     uint16_t path_start;     /* the first bits of its path in the digest's tree, once digest.c has computed them */
     uint8_t held_here;       /* belongs to home/record.c; any change of the state resets it to 0 */

@@ -1,5 +1,6 @@
 #include "node/store/index/state_row.h"
 
+#include "node/store/index/body.h"
 #include "node/store/index/patch.h"
 #include "node/store/index/pieces.h"
 
@@ -32,14 +33,21 @@ static int make_patch(const struct gs_keep_state *state, struct gs_slice old_bod
     const struct gs_slice bytes = bytes_of(state);
     const size_t room = PATCH_BYTES - state->marks.indexed.length;
     const size_t limit = bytes.length / PATCH_FRACTION > PATCH_BYTES ? bytes.length / PATCH_FRACTION : room;
+    struct gs_buffer expanded = {0};
+    if (gs_body_expand(&old_body, &expanded) != 0) { /* a new body replaces it */
+        old_body = (struct gs_slice){0};
+    }
     /* A body has earlier values, which must not outlast a deletion or an erasure of the aggregate. */
     const bool may_keep = state->marks.exists && old_body.length > 0 && old_body.length <= bytes.length + limit &&
                           old_body.length < GS_KEEP_LARGE;
     int error = may_keep ? gs_patch_make(old_body, bytes, limit, &row->patch) : GS_ETOOBIG;
+    gs_buffer_close(&expanded);
     row->keeps_body = error == 0;
     if (error == GS_ETOOBIG) {
-        row->new_body = bytes;
-        error = gs_patch_make_identity(bytes.length, &row->patch);
+        error = gs_body_compress(bytes, &row->compressed);
+        row->new_body =
+            row->compressed.length > 0 ? gs_slice_make(row->compressed.bytes, row->compressed.length) : bytes;
+        error = error != 0 ? error : gs_patch_make_identity(bytes.length, &row->patch);
     }
     row->stored = gs_slice_make(row->patch.bytes, row->patch.length);
     return error;
@@ -56,4 +64,17 @@ int gs_state_row_make(const struct gs_keep_state *state, size_t inline_max, stru
     memcpy(row->hash, hashed.hash, sizeof row->hash);
     row->marks_size = gs_kept_marks_write(&hashed, row->marks);
     return gs_state_row_has_body(state, inline_max) ? make_patch(state, old_body, row) : 0;
+}
+
+void gs_state_row_close(struct gs_state_row *row) {
+    gs_buffer_close(&row->patch);
+    gs_buffer_close(&row->compressed);
+}
+
+int gs_state_row_read(struct gs_slice body, struct gs_slice patch, struct gs_buffer *out) {
+    struct gs_buffer expanded = {0};
+    int error = gs_body_expand(&body, &expanded);
+    error = error != 0 ? error : gs_patch_apply(body, patch, out);
+    gs_buffer_close(&expanded);
+    return error;
 }

@@ -1,9 +1,9 @@
 /* Decides how a checkpointed state becomes a row of `aggregate_states`, in the same way for every SQL engine.
  *
  * The column `state` holds a short state itself, the list of a large state's pieces (pieces.h), or a patch (patch.h).
- * The body of a patch is stored outside the row, and belongs to that row alone. A new state usually replaces the
- * aggregate's previous row. It then takes over that row's body, so that only the patch is written, until the patch
- * outgrows its limit. Patches never form chains, so a load reads one row and one body. */
+ * The body of a patch is compressed (body.h), is stored outside the row, and belongs to that row alone. A new state
+ * usually replaces the aggregate's previous row. It then takes over that row's body, so that only the patch is written,
+ * until the patch outgrows its limit. Patches never form chains, so a load reads one row and one body. */
 #ifndef GS_NODE_STORE_INDEX_STATE_ROW_H
 #define GS_NODE_STORE_INDEX_STATE_ROW_H
 
@@ -25,16 +25,22 @@ struct gs_state_row {
     uint8_t marks[GS_KEPT_MARKS_MAX];
     size_t marks_size;
     struct gs_slice stored; /* the column `state`; borrowed from the state or from `patch` */
-    /* The full encoding to store outside the row, or empty if none needs writing. It is borrowed from the state. */
+    /* The body to store outside the row, or empty if none needs writing; borrowed from the state or `compressed`. */
     struct gs_slice new_body;
+    struct gs_buffer compressed; /* the new body if it is compressed, and otherwise empty; owned */
     /* The patch applies to the full encoding (the body) that is already stored for the replaced row. */
     bool keeps_body;
     struct gs_buffer patch; /* The encoded patch (patch.h), if the state is stored as one; owned. */
 };
 
-/* Builds the database row for a checkpointed state. `old_body` is the full encoding that is stored outside the replaced
- * row, or empty. Returns 0 or GS_ENOMEM. The caller closes `row->patch` in both cases. */
+/* Builds the database row for a checkpointed state. `old_body` is the stored body of the replaced row, or empty.
+ * Returns 0 or GS_ENOMEM. The caller closes the row in both cases. */
 int gs_state_row_make(const struct gs_keep_state *state, size_t inline_max, struct gs_slice old_body,
                       struct gs_state_row *row);
+void gs_state_row_close(struct gs_state_row *row);
+
+/* Replaces the contents of `out` with the state that a row's patch and stored body describe. Any input is safe. Returns
+ * 0, GS_ECORRUPT or GS_ENOMEM. */
+int gs_state_row_read(struct gs_slice body, struct gs_slice patch, struct gs_buffer *out);
 
 #endif

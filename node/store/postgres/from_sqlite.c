@@ -1,5 +1,6 @@
 /* Copies the tables of a SQLite store that cannot be derived from its log. Both engines encode and hash these rows in
- * the same way, so the copy decodes nothing, and readers detect damage as they would in the original. */
+ * the same way, so the copy only expands SQLite's compressed log records. Readers detect damage as they would in the
+ * original. */
 #include "node/store/engines.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
@@ -18,12 +19,13 @@ struct table {
 };
 
 #define LOG_COLUMNS "position, origin, first_seq, last_seq, checksum, record"
+#define LOG_TYPES "8b88bb8"
 #define STATE_COLUMNS "type, id, version, position, updated, hash, state"
 
 /* Pieces precede states, whose trigger requires them. */
 static const struct table tables[] = {
     {"log_base", "position, hash, base", "8bb", 0, 0, NULL},
-    {"delta_log", LOG_COLUMNS ", epoch", "8b88bb8", 0, 0,
+    {"delta_log", LOG_COLUMNS ", epoch", LOG_TYPES, 0, 0,
      "SELECT " LOG_COLUMNS ", 0 FROM delta_log WHERE position <= " GS_SQLITE_BASE_POSITION},
     {"checkpoints", "low, position, hash, core", "88bb", 0, 0, NULL},
     {"kept_entries", "journal, last, first, hash, entries", "888bb", 0, 0, NULL},
@@ -80,6 +82,27 @@ static int count_rows(struct copy *copy, const struct table *table, const char *
     return error;
 }
 
+/* Puts a row of the log with its original record. A damaged row returns GS_ECORRUPT, and puts nothing. */
+static int put_log_row(sqlite3_stmt *statement, struct gs_buffer *rows) {
+    struct gs_buffer room = {0};
+    struct gs_log_row row;
+    const int error = gs_sqlite_row_load(statement, &room, &row);
+    if (error == 0) {
+        uint8_t checksum[GS_LOG_CHECKSUM_SIZE];
+        gs_log_row_checksum(&row, checksum);
+        gs_pg_copy_row(rows, sizeof LOG_TYPES - 1);
+        gs_pg_put_int8(rows, row.position);
+        gs_pg_put_bytes(rows, gs_slice_make(row.origin.bytes, sizeof row.origin.bytes));
+        gs_pg_put_int8(rows, row.first_seq);
+        gs_pg_put_int8(rows, row.last_seq);
+        gs_pg_put_bytes(rows, gs_slice_make(checksum, sizeof checksum));
+        gs_pg_put_bytes(rows, row.record);
+        gs_pg_put_int8(rows, 0);
+    }
+    gs_buffer_close(&room);
+    return error;
+}
+
 static void put_row(sqlite3_stmt *row, const char *types, struct gs_buffer *rows) {
     gs_pg_copy_row(rows, (uint16_t)strlen(types));
     for (int i = 0; types[i] != '\0'; i++) {
@@ -114,7 +137,12 @@ static int copy_rows(struct copy *copy, const struct table *table, const char *q
     int result = sqlite3_prepare_v2(copy->db, query, -1, &row, NULL);
     for (result = result == SQLITE_OK ? sqlite3_step(row) : result; error == 0 && result == SQLITE_ROW;
          result = sqlite3_step(row)) {
-        put_row(row, table->types, &rows);
+        const int log_error = strcmp(table->name, "delta_log") == 0 ? put_log_row(row, &rows) : GS_ENOTFOUND;
+        if (log_error == GS_ENOMEM) {
+            rows.failed = GS_ENOMEM;
+        } else if (log_error != 0) {
+            put_row(row, table->types, &rows);
+        }
         copy->done++;
         error = rows.length >= COPY_BYTES ? send_rows(copy, table, &rows) : 0;
     }

@@ -6,14 +6,20 @@
  */
 #include "node/model/manifest.h"
 #include "node/model/ownership.h"
+#include "node/store/compression.h"
 #include "node/store/failpoint.h"
 #include "node/store/index/kept_hash.h"
 #include "node/store/index/patch.h"
+#include "node/store/index/state_row.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
 
 #include <stdio.h>
 #include <string.h>
+
+/* The checkpoint and the rewind point are written whole, so large ones are compressed. Their hashes cover the original
+ * bytes. */
+enum { COMPRESSED_MIN = 8192, COMPRESSED_MAX = 16 << 20 };
 
 static struct gs_slice slice_of(const struct gs_buffer *buffer) {
     return gs_slice_make(buffer->bytes, buffer->length);
@@ -21,6 +27,11 @@ static struct gs_slice slice_of(const struct gs_buffer *buffer) {
 
 static void add_slice(struct gs_pg_parameters *parameters, struct gs_slice bytes) {
     gs_pg_add_bytes(parameters, bytes.length > 0 ? (const void *)bytes.bytes : "", bytes.length);
+}
+
+static struct gs_slice compress_if_large(const struct gs_buffer *value, struct gs_buffer *room) {
+    return value->length >= COMPRESSED_MIN && value->length <= COMPRESSED_MAX ? gs_value_compress(slice_of(value), room)
+                                                                              : slice_of(value);
 }
 
 static int send_entries(struct gs_pg_link *link, uint64_t journal, const struct gs_keep_entries *entries) {
@@ -34,8 +45,11 @@ static int send_entries(struct gs_pg_link *link, uint64_t journal, const struct 
             gs_pg_add_number(&add, numbers[i]);
         }
         gs_pg_add_bytes(&add, hash, sizeof hash);
-        add_slice(&add, slice_of(&entries->entries));
+        struct gs_buffer room = {0};
+        add_slice(&add, journal == GS_KEEP_REWIND_POINT ? compress_if_large(&entries->entries, &room)
+                                                        : slice_of(&entries->entries));
         error = gs_pg_link_send(link, "keep_entries", &add);
+        gs_buffer_close(&room);
     }
     if (error == 0) {
         struct gs_pg_parameters drop = {.count = 0};
@@ -59,8 +73,11 @@ static int send_checkpoint(struct gs_pg_link *link, const struct gs_keep *keep) 
     gs_pg_add_number(&set, keep->low);
     gs_pg_add_number(&set, keep->position);
     gs_pg_add_bytes(&set, checkpoint.hash, sizeof checkpoint.hash);
-    add_slice(&set, slice_of(&keep->core));
-    return gs_pg_link_send(link, "checkpoint", &set);
+    struct gs_buffer room = {0};
+    add_slice(&set, compress_if_large(&keep->core, &room));
+    const int error = gs_pg_link_send(link, "checkpoint", &set);
+    gs_buffer_close(&room);
+    return error;
 }
 
 int gs_pg_send_keep(struct gs_pg_link *link, const struct gs_base *base, const struct gs_keep *keep) {
@@ -177,6 +194,7 @@ struct visit {
     const struct gs_kept_visitor *visitor;
     struct gs_problem *problem;
     struct gs_buffer wanted; /* type and id of the states whose bytes are still to be read, as msgpack binaries */
+    struct gs_buffer room;   /* for an expanded checkpoint or rewind point */
 };
 
 static struct gs_slice value_of(const PGresult *row, int column) {
@@ -189,21 +207,29 @@ static bool hash_matches(const PGresult *row, int column, const uint8_t hash[GS_
 }
 
 static int visit_checkpoint(void *context, const PGresult *row) {
-    const struct visit *visit = context;
+    struct visit *visit = context;
     const uint64_t numbers[] = {gs_pg_number(row, 0, 0), gs_pg_number(row, 0, 1)};
+    struct gs_slice core = value_of(row, 3);
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
-    gs_kept_row_hash("gs-keep-core-v1", numbers, 2, value_of(row, 3), hash);
+    if (gs_value_expand(&core, COMPRESSED_MAX, &visit->room) == GS_ENOMEM) { /* a damaged frame fails the hash */
+        return GS_ENOMEM;
+    }
+    gs_kept_row_hash("gs-keep-core-v1", numbers, 2, core, hash);
     if (!hash_matches(row, 2, hash) || numbers[0] > numbers[1] || numbers[1] > visit->last) {
         return gs_problem_set(visit->problem, GS_ECORRUPT, NULL, "the checkpoint is damaged");
     }
-    return visit->visitor->checkpoint(visit->visitor->context, numbers[0], numbers[1], value_of(row, 3));
+    return visit->visitor->checkpoint(visit->visitor->context, numbers[0], numbers[1], core);
 }
 
 static int visit_entries(void *context, const PGresult *row) {
-    const struct visit *visit = context;
+    struct visit *visit = context;
     const uint64_t numbers[] = {gs_pg_number(row, 0, 0), gs_pg_number(row, 0, 1), gs_pg_number(row, 0, 2)};
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
-    gs_kept_row_hash("gs-keep-entry-v1", numbers, 3, value_of(row, 4), hash);
+    struct gs_slice entries = value_of(row, 4);
+    if (gs_value_expand(&entries, COMPRESSED_MAX, &visit->room) == GS_ENOMEM) {
+        return GS_ENOMEM;
+    }
+    gs_kept_row_hash("gs-keep-entry-v1", numbers, 3, entries, hash);
     const bool is_intact = hash_matches(row, 3, hash);
     if (numbers[0] == GS_KEEP_REWIND_POINT && (!is_intact || !visit->visitor->wants_rewind_point)) {
         return 0;
@@ -213,7 +239,7 @@ static int visit_entries(void *context, const PGresult *row) {
                               (unsigned long long)numbers[1]);
     }
     return visit->visitor->entries(visit->visitor->context, (enum gs_keep_journal)numbers[0], numbers[2], numbers[1],
-                                   value_of(row, 4));
+                                   entries);
 }
 
 int gs_pg_kept_state(const PGresult *row, struct gs_slice type, struct gs_slice id, struct gs_kept_state *ret_state) {
@@ -227,7 +253,7 @@ int gs_pg_kept_state(const PGresult *row, struct gs_slice type, struct gs_slice 
     ret_state->updated = gs_pg_number(row, 0, 2);
     ret_state->state.length = 0;
     gs_buffer_append(&ret_state->state, bytes.bytes, bytes.length);
-    int error = gs_is_patch(bytes) ? gs_patch_apply(value_of(row, PQfnumber(row, "body")), bytes, &ret_state->state)
+    int error = gs_is_patch(bytes) ? gs_state_row_read(value_of(row, PQfnumber(row, "body")), bytes, &ret_state->state)
                                    : ret_state->state.failed;
     if (error != 0) {
         return error;
@@ -353,6 +379,7 @@ int gs_postgres_visit_kept(struct gs_store *store, const struct gs_kept_visitor 
     if (error == 0) {
         error = walk(postgres, "kept_entries", &visit, visit_entries, &count);
     }
+    gs_buffer_close(&visit.room);
     if (visitor->wants_bytes == NULL) {
         return error == 0 ? walk(postgres, "kept_states", &visit, visit_state, &count) : error;
     }
@@ -377,6 +404,7 @@ int gs_pg_read_kept(struct gs_pg_link *link, const struct gs_log_span *span, con
         return GS_ENOTFOUND;
     }
     error = error != 0 ? error : gs_pg_each_row(link, "kept_entries", visit_entries, &visit, &count);
+    gs_buffer_close(&visit.room);
     error = error != 0 ? error : gs_pg_link_query(link, "SELECT to_regproc('joined_pieces')", &pieces);
     if (error == 0) {
         error =

@@ -2,6 +2,7 @@
  * and at most three statements with array parameters write all of them. Only the session that holds the writer's lock
  * changes these rows, so the query need not be in the same transaction. */
 #include "gossip/bytes.h"
+#include "node/store/index/body.h"
 #include "node/store/index/state_row.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
@@ -10,6 +11,10 @@ enum {
     INLINE_MAX = 2032,     /* the server keeps a shorter body in the row, and would write it again with each update */
     ARRAY_HEADER_SIZE = 20 /* of a binary array with one dimension */
 };
+
+/* A compressed body of at least PADDED_MIN bytes is padded until its row exceeds INLINE_MAX, so that it leaves the row.
+ * Otherwise, each patch would write it again, and a start would read it. */
+enum { PADDED_MIN = 1200, PADDED_LENGTH = 1950 };
 
 /* The parameters of the statements, each of which takes the first few. */
 enum column { TYPE, ID, VERSION, POSITION, UPDATED, HASH, STATE, MARKS, BODY, REPLACED, COLUMNS };
@@ -84,6 +89,10 @@ static int add_change(struct changes *changes, const struct gs_base *base, const
     struct gs_state_row row;
     struct rows *rows = updates ? &changes->updated : &changes->added;
     int error = gs_state_row_make(state, INLINE_MAX, updates ? body : (struct gs_slice){0}, &row);
+    if (error == 0 && row.compressed.length >= PADDED_MIN && row.compressed.length < PADDED_LENGTH) {
+        error = gs_body_pad(&row.compressed, PADDED_LENGTH);
+        row.new_body = gs_slice_make(row.compressed.bytes, row.compressed.length);
+    }
     put_key(rows, state, state->version);
     gs_pg_put_int8(&rows->columns[POSITION], state->position);
     gs_pg_put_int8(&rows->columns[UPDATED], state->updated);
@@ -96,7 +105,7 @@ static int add_change(struct changes *changes, const struct gs_base *base, const
         gs_pg_put_bytes(&rows->columns[BODY], row.new_body);
     }
     gs_pg_put_int8(&rows->columns[REPLACED], replaced);
-    gs_buffer_close(&row.patch);
+    gs_state_row_close(&row);
     return error;
 }
 

@@ -109,7 +109,7 @@ int gs_sqlite_watch_idle(struct gs_store *store) {
     return is_due ? gs_sqlite_checkpoint_beyond(sqlite, GS_SQLITE_WAL_PAGES_WHEN_IDLE) : error;
 }
 
-int gs_sqlite_insert(struct gs_sqlite *sqlite, const struct gs_log_row *row) {
+static int insert_stored(struct gs_sqlite *sqlite, const struct gs_log_row *row) {
     uint8_t checksum[GS_LOG_CHECKSUM_SIZE];
     gs_log_row_checksum(row, checksum);
     if (row->record.length >= GS_SQLITE_LARGE_ROW_BYTES && row->last_seq - row->first_seq < FEW_EVENTS) {
@@ -132,6 +132,14 @@ int gs_sqlite_insert(struct gs_sqlite *sqlite, const struct gs_log_row *row) {
         result = gs_sqlite_run(sqlite, GS_SQLITE_INSERT);
     }
     (void)sqlite3_clear_bindings(statement); /* always SQLITE_OK; the bound bytes end here */
+    return result;
+}
+
+int gs_sqlite_insert(struct gs_sqlite *sqlite, const struct gs_log_row *row) {
+    struct gs_buffer room = {0};
+    const struct gs_log_row stored = gs_sqlite_row_compress(row, &room);
+    const int result = insert_stored(sqlite, &stored);
+    gs_buffer_close(&room);
     return result;
 }
 

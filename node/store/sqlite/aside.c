@@ -66,12 +66,13 @@ static int strip_next(sqlite3 *db, sqlite3_stmt *next, const struct gs_aside_rem
                       size_t *bytes) {
     struct gs_log_row row;
     struct gs_buffer stripped = {0};
+    struct gs_buffer room = {0};
     int result = sqlite3_bind_int64(next, 1, (int64_t)*position);
     result = result == SQLITE_OK ? sqlite3_step(next) : result;
     if (result == SQLITE_ROW) {
         *position = (uint64_t)sqlite3_column_int64(next, 0);
-        *bytes += (size_t)sqlite3_column_bytes(next, 5);
-        int error = gs_sqlite_row_load(next, &row);
+        int error = gs_sqlite_row_load(next, &room, &row);
+        *bytes += error == 0 ? row.record.length : (size_t)sqlite3_column_bytes(next, 5);
         error = error != 0 ? error : removal->strip(removal->context, row.record, &stripped);
         stripped.length = error == 0 ? stripped.length : 0;
         result = error == GS_ENOMEM ? SQLITE_NOMEM : SQLITE_OK;
@@ -79,8 +80,10 @@ static int strip_next(sqlite3 *db, sqlite3_stmt *next, const struct gs_aside_rem
     (void)sqlite3_reset(next); /* repeats the error of the step */
     if (stripped.length > 0) {
         row.record = gs_slice_make(stripped.bytes, stripped.length);
+        row = room.length > 0 ? gs_sqlite_row_compress(&row, &room) : row; /* the copy may have an earlier schema */
         result = gs_sqlite_update_row(db, &row);
     }
+    gs_buffer_close(&room);
     gs_buffer_close(&stripped);
     return result;
 }

@@ -15,10 +15,12 @@ static int load_head(struct gs_sqlite *sqlite, const gs_origin *origin) {
     }
     struct gs_log_row row;
     struct gs_head head;
-    int error = gs_sqlite_row_load(last, &row);
+    struct gs_buffer room = {0};
+    int error = gs_sqlite_row_load(last, &room, &row);
     if (error == 0) {
         error = gs_log_row_head(&row, &head);
     }
+    gs_buffer_close(&room);
     if (error == 0 && !gs_origin_equal(&head.origin, origin)) {
         error = GS_ECORRUPT;
     }

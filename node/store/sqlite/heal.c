@@ -1,12 +1,15 @@
 /* Looking at damaged rows, and putting sound records in their place. */
+#include "node/store/compression.h"
 #include "node/store/sqlite/impl.h"
 
 #include <string.h>
 
-static void load_any(sqlite3_stmt *statement, struct gs_stored_row *ret_row) {
+/* Returns 0 or GS_ENOMEM. */
+static int load_any(sqlite3_stmt *statement, struct gs_buffer *room, struct gs_stored_row *ret_row) {
     struct gs_log_row row;
     ret_row->position = (uint64_t)sqlite3_column_int64(statement, 0);
-    ret_row->intact = gs_sqlite_row_load(statement, &row) == 0;
+    const int error = gs_sqlite_row_load(statement, room, &row);
+    ret_row->intact = error == 0;
     const void *origin = sqlite3_column_blob(statement, 1);
     if (origin != NULL && sqlite3_column_bytes(statement, 1) == GS_ORIGIN_SIZE) {
         memcpy(ret_row->origin.bytes, origin, GS_ORIGIN_SIZE);
@@ -15,6 +18,11 @@ static void load_any(sqlite3_stmt *statement, struct gs_stored_row *ret_row) {
     ret_row->last_seq = (uint64_t)sqlite3_column_int64(statement, 3);
     const void *record = sqlite3_column_blob(statement, 5);
     ret_row->record = gs_slice_make(record, record != NULL ? (size_t)sqlite3_column_bytes(statement, 5) : 0);
+    if (error == GS_ECORRUPT) { /* the damage may be in another column */
+        return gs_value_expand(&ret_row->record, GS_RECORD_BYTES_MAX, room) == GS_ENOMEM ? GS_ENOMEM : 0;
+    }
+    ret_row->record = error == 0 ? row.record : ret_row->record;
+    return error;
 }
 
 int gs_sqlite_inspect(struct gs_store *store, uint64_t after, uint32_t rows_max, gs_store_row_fn visit, void *context,
@@ -29,9 +37,11 @@ int gs_sqlite_inspect(struct gs_store *store, uint64_t after, uint32_t rows_max,
             error = result == SQLITE_DONE ? 0 : gs_sqlite_error(result);
             break;
         }
-        load_any(replay, &row);
+        struct gs_buffer room = {0};
+        error = load_any(replay, &room, &row);
         *ret_last = row.position;
-        error = visit(context, &row);
+        error = error != 0 ? error : visit(context, &row);
+        gs_buffer_close(&room);
     }
     (void)sqlite3_reset(replay); /* repeats the error of the step */
     return error;

@@ -153,11 +153,13 @@ static int log_base(struct gs_history_reader *reader, struct gs_base *ret_base) 
 /* Appends the record on which `statement` stands, once its checksum matches. */
 static int take_record(sqlite3_stmt *statement, struct gs_buffer *ret_record, uint64_t *ret_position) {
     struct gs_log_row row;
-    int error = gs_sqlite_row_load(statement, &row);
+    struct gs_buffer room = {0};
+    int error = gs_sqlite_row_load(statement, &room, &row);
     if (error == 0) {
         gs_buffer_append(ret_record, row.record.bytes, row.record.length);
         error = ret_record->failed;
     }
+    gs_buffer_close(&room);
     if (error == 0 && ret_position != NULL) {
         *ret_position = row.position;
     }

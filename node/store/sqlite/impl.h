@@ -119,9 +119,12 @@ struct gs_sqlite {
 struct gs_sqlite *gs_sqlite_of(struct gs_store *store);
 
 /* sqlite/row.c */
-/* The row on which `statement` stands, if its checksum matches; its record lives until the statement moves.
- * GS_ECORRUPT. */
-int gs_sqlite_row_load(sqlite3_stmt *statement, struct gs_log_row *ret_row);
+/* The row on which `statement` stands, if its checksum matches; its record lives until the statement moves or
+ * `room` changes. A compressed record is expanded into `room`, which the caller closes. GS_ECORRUPT, GS_ENOMEM. */
+int gs_sqlite_row_load(sqlite3_stmt *statement, struct gs_buffer *room, struct gs_log_row *ret_row);
+/* Returns the row as it is stored, which its checksum covers. A record of large events is compressed into `room`, which
+ * the caller closes. */
+struct gs_log_row gs_sqlite_row_compress(const struct gs_log_row *row, struct gs_buffer *room);
 
 /* sqlite/migrate.c: refuses databases that are not ours (GS_EINVAL) or newer (GS_EVERSION), then brings the schema up
  * to date. GS_EIO, GS_ECORRUPT, GS_EBUSY. */

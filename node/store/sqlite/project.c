@@ -218,12 +218,14 @@ static int project_row(struct slice *slice, struct gs_projection *projection, ui
     }
     int error = 0;
     if (result == SQLITE_ROW) {
-        error = gs_sqlite_row_load(row, &loaded);
+        struct gs_buffer room = {0};
+        error = gs_sqlite_row_load(row, &room, &loaded);
         slice->bytes += error == 0 ? loaded.record.length : 0;
         if (error == 0 && position <= slice->sqlite->listed) {
             error = find_earlier_list(slice, &projection->earlier_list);
         }
         error = error != 0 ? error : gs_projection_record(projection, position, loaded.record);
+        gs_buffer_close(&room);
         projection->earlier_list = (struct gs_slice){0};
         release(slice->sqlite->statements[GS_SQLITE_VERSIONS_FIND]);
     } else if (result != SQLITE_DONE || position > slice->sqlite->base.log_base.position) {

@@ -10,7 +10,8 @@ static int check_readable(struct gs_sqlite *sqlite) {
 static int visit_row(struct gs_sqlite *sqlite, uint64_t *position, gs_store_record_fn visit, void *context) {
     struct gs_log_row row;
     uint64_t base = sqlite->base.log_base.position;
-    int error = gs_sqlite_row_load(sqlite->statements[GS_SQLITE_REPLAY], &row);
+    struct gs_buffer room = {0};
+    int error = gs_sqlite_row_load(sqlite->statements[GS_SQLITE_REPLAY], &room, &row);
     if (error == 0 && row.position <= base && row.position > *position) {
         *position = row.position;
     } else if (error == 0 && *position <= base && row.position > base) {
@@ -19,7 +20,9 @@ static int visit_row(struct gs_sqlite *sqlite, uint64_t *position, gs_store_reco
     if (error == 0 && row.position != *position) {
         error = GS_ECORRUPT;
     }
-    return error != 0 ? error : visit(context, row.position, row.record);
+    error = error != 0 ? error : visit(context, row.position, row.record);
+    gs_buffer_close(&room);
+    return error;
 }
 
 int gs_sqlite_replay(struct gs_store *store, gs_store_record_fn visit, void *context) {
@@ -84,13 +87,14 @@ static int lacking_read(void *context, const gs_origin *origin, const struct gs_
     struct gs_sqlite *sqlite = context;
     sqlite3_stmt *statement = sqlite->statements[GS_SQLITE_ROW];
     struct gs_log_row row;
+    struct gs_buffer room = {0};
     int result = sqlite3_bind_int64(statement, 1, (int64_t)place->position);
     if (result == SQLITE_OK) {
         result = sqlite3_step(statement);
     }
     int error = result == SQLITE_ROW ? 0 : result == SQLITE_DONE ? GS_ECORRUPT : gs_sqlite_error(result);
     if (error == 0) {
-        error = gs_sqlite_row_load(statement, &row);
+        error = gs_sqlite_row_load(statement, &room, &row);
     }
     /* The index is not covered by checksums, but the row that it led to is. */
     if (error == 0 && (row.last_seq != place->last_seq || !gs_origin_equal(&row.origin, origin))) {
@@ -100,6 +104,7 @@ static int lacking_read(void *context, const gs_origin *origin, const struct gs_
         gs_buffer_append(ret_record, row.record.bytes, row.record.length);
         error = ret_record->failed;
     }
+    gs_buffer_close(&room);
     (void)sqlite3_reset(statement); /* repeats the error of the step */
     return error;
 }
@@ -129,12 +134,13 @@ int gs_sqlite_read_event(struct gs_store *store, const gs_origin *origin, uint64
     struct gs_sqlite *sqlite = gs_sqlite_of(store);
     sqlite3_stmt *event = sqlite->statements[GS_SQLITE_EVENT];
     struct gs_log_row row;
+    struct gs_buffer room = {0};
     int error = seq == 0 ? GS_ENOTFOUND : check_readable(sqlite);
     if (error == 0) {
         error = step_origin(event, origin, seq - 1);
     }
     if (error == 0) {
-        error = gs_sqlite_row_load(event, &row);
+        error = gs_sqlite_row_load(event, &room, &row);
     }
     if (error == 0 && (!gs_origin_equal(&row.origin, origin) || row.last_seq < seq)) {
         error = GS_ECORRUPT;
@@ -146,6 +152,7 @@ int gs_sqlite_read_event(struct gs_store *store, const gs_origin *origin, uint64
         gs_buffer_append(ret_record, row.record.bytes, row.record.length);
         error = ret_record->failed;
     }
+    gs_buffer_close(&room);
     (void)sqlite3_reset(event); /* repeats the error of the step */
     return error;
 }

@@ -4,17 +4,19 @@
 
 static int load_row(struct gs_sqlite *sqlite, uint64_t position, struct gs_slice record, struct gs_log_row *ret_row) {
     sqlite3_stmt *row = sqlite->statements[GS_SQLITE_ROW];
+    struct gs_buffer room = {0};
     int result = sqlite3_bind_int64(row, 1, (int64_t)position);
     if (result == SQLITE_OK) {
         result = sqlite3_step(row);
     }
     int error = result == SQLITE_ROW ? 0 : result == SQLITE_DONE ? GS_ENOTFOUND : gs_sqlite_error(result);
     if (error == 0) {
-        error = gs_sqlite_row_load(row, ret_row);
+        error = gs_sqlite_row_load(row, &room, ret_row);
     }
     if (error == 0 && !gs_log_may_replace(ret_row->record, record)) {
         error = GS_EINVAL;
     }
+    gs_buffer_close(&room);
     (void)sqlite3_reset(row); /* repeats the error of the step */
     return error;
 }
@@ -47,7 +49,10 @@ int gs_sqlite_replace(struct gs_sqlite *sqlite, uint64_t position, struct gs_sli
     int error = load_row(sqlite, position, record, &row);
     if (error == 0) {
         row.record = record;
+        struct gs_buffer room = {0};
+        row = gs_sqlite_row_compress(&row, &room);
         *ret_result = gs_sqlite_update_row(sqlite->db, &row);
+        gs_buffer_close(&room);
     }
     return error;
 }

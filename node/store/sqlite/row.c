@@ -1,6 +1,11 @@
+#include "node/store/compression.h"
 #include "node/store/sqlite/impl.h"
 
 #include <string.h>
+
+/* The mean size of an event from which a record is compressed. Batches of small events are the busiest load, and
+ * compressing them would take more time than it saves. */
+enum { LARGE_EVENT_BYTES = 2048 };
 
 static bool load_blob(sqlite3_stmt *statement, int column, size_t size, void *ret) {
     const void *bytes = sqlite3_column_blob(statement, column);
@@ -11,7 +16,7 @@ static bool load_blob(sqlite3_stmt *statement, int column, size_t size, void *re
     return true;
 }
 
-int gs_sqlite_row_load(sqlite3_stmt *statement, struct gs_log_row *ret_row) {
+int gs_sqlite_row_load(sqlite3_stmt *statement, struct gs_buffer *room, struct gs_log_row *ret_row) {
     struct gs_log_row row = {
         .position = (uint64_t)sqlite3_column_int64(statement, 0),
         .first_seq = (uint64_t)sqlite3_column_int64(statement, 2),
@@ -32,6 +37,17 @@ int gs_sqlite_row_load(sqlite3_stmt *statement, struct gs_log_row *ret_row) {
     if (memcmp(stored, computed, sizeof stored) != 0) {
         return GS_ECORRUPT;
     }
-    *ret_row = row;
-    return 0;
+    const int error = gs_value_expand(&row.record, GS_RECORD_BYTES_MAX, room);
+    if (error == 0) {
+        *ret_row = row;
+    }
+    return error;
+}
+
+struct gs_log_row gs_sqlite_row_compress(const struct gs_log_row *row, struct gs_buffer *room) {
+    struct gs_log_row stored = *row;
+    if (row->record.length / LARGE_EVENT_BYTES > row->last_seq - row->first_seq) {
+        stored.record = gs_value_compress(row->record, room);
+    }
+    return stored;
 }

@@ -2,6 +2,7 @@
  * noticed and never served. */
 #include "node/store/index/kept_hash.h"
 #include "node/store/index/patch.h"
+#include "node/store/index/state_row.h"
 #include "node/store/sqlite/impl.h"
 
 #include <string.h>
@@ -22,7 +23,7 @@ static int apply_patch(sqlite3 *db, struct gs_slice type, struct gs_slice id, st
     int error = result == SQLITE_DONE ? GS_ECORRUPT : gs_sqlite_error(result);
     if (result == SQLITE_ROW) {
         const void *body = sqlite3_column_blob(find, 0);
-        error = gs_patch_apply(gs_slice_make(body, (size_t)sqlite3_column_bytes(find, 0)), patch, &state->state);
+        error = gs_state_row_read(gs_slice_make(body, (size_t)sqlite3_column_bytes(find, 0)), patch, &state->state);
     }
     (void)sqlite3_finalize(find); /* repeats the error of the step */
     return error;

@@ -104,7 +104,7 @@ int gs_sqlite_state_write(struct gs_sqlite *sqlite, const struct gs_keep_state *
     const uint64_t replaced = gs_state_row_replaces(&sqlite->base.log_base, state, stored);
     result = result == SQLITE_OK ? make_row(sqlite, state, replaced, &row) : result;
     result = result == SQLITE_OK ? write_row(sqlite, state, replaced, &row) : result;
-    gs_buffer_close(&row.patch);
+    gs_state_row_close(&row);
     return result;
 }
 

@@ -39,8 +39,10 @@ static int read_rows(void *context, uint64_t after, uint32_t max, gs_store_recor
             error = result == SQLITE_DONE ? 0 : fail(step, result);
             break;
         }
-        error = gs_sqlite_row_load(replay, &row);
+        struct gs_buffer room = {0};
+        error = gs_sqlite_row_load(replay, &room, &row);
         error = error == 0 ? visit(visit_context, row.position, row.record) : error;
+        gs_buffer_close(&room);
     }
     release(replay);
     return error;

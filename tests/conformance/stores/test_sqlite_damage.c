@@ -167,6 +167,27 @@ static void test_any_flipped_byte_of_the_file(void **state) {
     assert_true(noticed > 50);
 }
 
+static void test_a_record_of_large_events_is_compressed_and_repairable(void **state) {
+    struct store_fixture *fixture = *state;
+    struct test_author author;
+    test_author_init(&author, 3);
+    store_fixture_open(fixture);
+    store_fixture_append(fixture, &author, 2, 10000);
+    store_fixture_append(fixture, &author, 100, 200);
+    assert_int_equal(store_fixture_replay(fixture), 0);
+    store_fixture_close(fixture);
+    assert_in_range(store_fixture_sql(fixture, "SELECT length(record) FROM delta_log WHERE position = 13"), 1, 5000);
+    assert_true(store_fixture_sql(fixture, "SELECT length(record) FROM delta_log WHERE position = 14") > 20000);
+    flip_record_byte(fixture, 13, 100);
+    store_fixture_open(fixture);
+    assert_int_equal(store_fixture_replay(fixture), GS_ECORRUPT);
+    const struct gs_buffer *sound = &fixture->log.records[RECORDS].bytes;
+    assert_int_equal(fixture->store->methods->heal(fixture->store, &(uint64_t){13},
+                                                   &(struct gs_slice){sound->bytes, sound->length}, 1),
+                     0);
+    assert_int_equal(store_fixture_replay(fixture), 0);
+}
+
 static int failing_reads;
 
 /* SQLite calls this instead of the C library's function. */
@@ -195,6 +216,7 @@ static void test_a_failed_read_is_not_damage(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_flipped_byte_is_noticed, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_record_of_large_events_is_compressed_and_repairable, setup, teardown),
         cmocka_unit_test_setup_teardown(test_flipped_head_is_noticed_at_open, setup, teardown),
         cmocka_unit_test_setup_teardown(test_changed_rows_are_noticed, setup, teardown),
         cmocka_unit_test_setup_teardown(test_missing_tail_is_noticed, setup, teardown),

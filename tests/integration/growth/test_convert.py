@@ -191,6 +191,7 @@ class Conversion(unittest.TestCase):
 
     def test_a_truncated_log(self):
         self.begin(GS_RETENTION="combat=1s")
+        self.node.write("hero/compressed", assign("/text", "words " * 1000))
         for kind in ("combat", "hero") * 3:
             succeed(self.node.call("POST", "/events", events(kind, "ab")))
         self.checkpoint("SELECT 1 FROM checkpoints")
