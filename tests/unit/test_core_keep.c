@@ -345,7 +345,10 @@ enum { ACTIVE = 500, ROUNDS = 9 };
 static void play(struct core_fixture *fixture, uint32_t aggregates, uint32_t rounds, const char *ops) {
     static char ids[ACTIVE][12];
     gs_keep_flush(fixture->core);
-    while (kept(fixture) > 0) {
+    while (fixture->core->keep->behind_oldest != NULL) { /* the fixture has no room for so many checkpoints */
+        core_tick(fixture, GS_KEEP_INTERVAL_MS);
+        assert_non_null(fixture->update.keep);
+        core_step(fixture, (struct gs_core_event){.type = GS_CORE_KEPT});
     }
     for (uint32_t round = 0; round < rounds; round++) {
         int answered = 0;

@@ -180,6 +180,7 @@ static int reload_log(struct gs_postgres *postgres) {
 static int copy_tables(struct gs_store *store, const char *file, const struct gs_copy_progress *progress,
                        struct gs_problem *problem) {
     struct copy copy = {.file = file, .postgres = gs_postgres_of(store), .progress = progress, .problem = problem};
+    copy.postgres->pieces = GS_PG_PIECES_UNKNOWN;
     const int result = sqlite3_open_v2(file, &copy.db, SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, NULL);
     int error = result == SQLITE_OK ? gs_sqlite_check_schema(copy.db, file, problem)
                                     : gs_sqlite_problem(problem, copy.db, file, result);

@@ -59,6 +59,8 @@ struct gs_postgres {
     uint64_t next_position;
     struct gs_pg_checkpoint checkpoint; /* the last that this store wrote; zero if none, or if it was deleted */
     struct gs_pg_checkpoint attempted;  /* the last that it sent, which may have committed without a response */
+    /* Most stores have no pieces of large states, and need no round trip to sweep them after each checkpoint. */
+    enum { GS_PG_PIECES_UNKNOWN, GS_PG_PIECES_NONE, GS_PG_PIECES_POSSIBLE } pieces;
     struct gs_pg_witness witness;
     struct gs_pg_projector projector; /* of the thread that calls `project` */
     bool failed;                      /* somebody else writes: nothing is written any more */

@@ -106,6 +106,7 @@ int gs_postgres_add_pieces(struct gs_store *store, const struct gs_keep_state *s
     if (postgres->failed) {
         return GS_EIO;
     }
+    postgres->pieces = GS_PG_PIECES_POSSIBLE;
     int error = begin_pipeline(postgres);
     for (uint32_t i = 0; error == 0 && i < pieces->count; i++) {
         struct gs_pg_parameters add = {.count = 0};
@@ -126,6 +127,18 @@ int gs_postgres_sweep_pieces(struct gs_store *store, bool *ret_more) {
     PGresult *swept = NULL;
     if (postgres->failed || postgres->link.conn == NULL) { /* nothing to wait for a server for */
         return postgres->failed ? GS_EIO : GS_ESTORE;
+    }
+    if (postgres->pieces == GS_PG_PIECES_UNKNOWN) {
+        PGresult *found = NULL;
+        if (gs_pg_link_query(&postgres->link, "SELECT 1 FROM state_piece_uses LIMIT 1", &found) != 0) {
+            return gs_pg_trouble(postgres, GS_ESTORE);
+        }
+        postgres->pieces = PQntuples(found) > 0 ? GS_PG_PIECES_POSSIBLE : GS_PG_PIECES_NONE;
+        PQclear(found);
+    }
+    if (postgres->pieces == GS_PG_PIECES_NONE) {
+        *ret_more = false;
+        return 0;
     }
     gs_pg_add_number(&most, GS_PIECES_AT_ONCE);
     if (gs_pg_link_run(&postgres->link, "sweep_pieces", &most, &swept) != 0) {
