@@ -131,6 +131,24 @@ static void test_nothing_is_left(void **state) {
     assert_int_equal(stored_bytes(test), 0);
 }
 
+static void test_pieces_are_swept_whenever_they_appear(void **state) {
+    struct test *test = *state;
+    for (uint64_t reopens = 0; reopens < 2; reopens++) {
+        test->length = 10;
+        assert_int_equal(keep_at(test, 3 * reopens + 1, 1), 0);
+        test->length = BYTES;
+        assert_int_equal(keep_at(test, 3 * reopens + 2, 1), 0);
+        assert_int_equal(stored_bytes(test), BYTES);
+        if (reopens) {
+            store_fixture_close(test->fixture);
+            store_fixture_open(test->fixture);
+        }
+        test->length = 10;
+        assert_int_equal(keep_at(test, 3 * reopens + 3, 1), 0);
+        assert_int_equal(stored_bytes(test), 0);
+    }
+}
+
 static void test_damage_is_noticed_and_mended(void **state) {
     struct test *test = *state;
     static const char *const damages[] = {
@@ -161,6 +179,7 @@ static void test_pieces_are_lost_meanwhile(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         ON_DISK(test_versions_share, setup, teardown),
+        ON_DISK(test_pieces_are_swept_whenever_they_appear, setup, teardown),
         ON_DISK(test_nothing_is_left, setup, teardown),
         ON_DISK(test_damage_is_noticed_and_mended, setup, teardown),
         ON_ENGINE("postgres", test_pieces_are_lost_meanwhile, setup, teardown),

@@ -9,6 +9,7 @@ import sys
 import unittest
 
 from support.cluster import Cluster, wait_for
+from support.compression import MAGIC, decompress, unfiltered
 from support.postgres import Postgres
 
 PROGRAM = sys.argv.pop(1)
@@ -63,6 +64,15 @@ class Compression(unittest.TestCase):
         with self.assertRaisesRegex(RuntimeError, "compressed lz4 data is corrupt"):
             self.sql(f"SELECT md5({column}) FROM {table}")
 
+    def store_body_as_before(self) -> None:
+        """Earlier releases left the compression of bodies to the server."""
+        for version, digits in self.sql("SELECT version, encode(body, 'hex') FROM aggregate_states WHERE id = 'ada'"):
+            body = bytes.fromhex(digits).lstrip(b"\0")
+            state = decompress(body) if body.startswith(MAGIC) else unfiltered(decompress(body, 1))
+            self.sql("ALTER TABLE aggregate_states ALTER body SET STORAGE EXTENDED; UPDATE aggregate_states "
+                     f"SET body = '\\x{state.hex()}' WHERE id = 'ada' AND version = {version}")
+        self.verify(0, "all is well")
+
     def verify(self, status: int, message: str) -> None:
         done = self.cluster.run("verify", "--store", self.server.url())
         self.assertEqual(done.returncode, status, done)
@@ -78,6 +88,10 @@ class Compression(unittest.TestCase):
         self.verify(0, "all is well")
 
     def test_a_damaged_checkpoint_is_rebuilt_from_the_log(self) -> None:
+        self.sql("UPDATE aggregate_states SET body = overlay(body PLACING 'damage' FROM length(body) - 20)")
+        self.verify(1, "damaged")
+        self.assert_recovers()
+        self.store_body_as_before()
         for table, column in (("aggregate_states", "body"), ("kept_entries", "entries")):
             self.damage(table, column)
             self.verify(1, "damaged")
