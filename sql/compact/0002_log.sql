@@ -33,6 +33,41 @@ BEGIN
     END IF;
 END $$;
 
+-- The first segment that ends after a position. If only its outlines are left, it appears as a damaged one.
+CREATE FUNCTION segment_after(after bigint) RETURNS SETOF log_segments LANGUAGE sql STABLE AS $$
+    SELECT * FROM (
+        (SELECT * FROM log_segments WHERE last_position > after ORDER BY last_position LIMIT 1) UNION ALL
+        (SELECT first_position, segment, '', '' FROM log_segment_origins WHERE segment > after
+         ORDER BY segment, first_position LIMIT 1)) AS found
+    ORDER BY last_position, first_position, octet_length(records) DESC LIMIT 1
+$$;
+
+-- The next part of the log in (after, last]: either rows before the next segment, within the limits, or that segment
+-- and the rows in its range. The segment comes first, and has no origin. A stable function has one snapshot, so no
+-- record is missed while it moves. A queue has no useful statistics, and the planner would sort all of it for a page.
+CREATE FUNCTION log_page(after bigint, last bigint, rows_max bigint, bytes_max bigint)
+RETURNS TABLE ("position" bigint, origin bytea, first_seq bigint, last_seq bigint, checksum bytea, record bytea)
+LANGUAGE plpgsql STABLE SET enable_bitmapscan = off SET enable_seqscan = off SET jit = off
+SET plan_cache_mode = force_generic_plan AS $$
+#variable_conflict use_column
+DECLARE
+    segment_first bigint;
+    segment_last bigint;
+BEGIN
+    SELECT first_position, last_position INTO segment_first, segment_last FROM segment_after(after);
+    RETURN QUERY SELECT position, origin, first_seq, last_seq, checksum, record FROM (
+        SELECT *, sum(octet_length(record)) OVER (ORDER BY position) - octet_length(record) AS before FROM (
+            SELECT * FROM delta_log WHERE position > after AND position <= least(last, segment_first - 1)
+            ORDER BY position LIMIT rows_max) AS next) AS fitting
+    WHERE before = 0 OR before < bytes_max ORDER BY position;
+    IF NOT FOUND AND segment_first <= last THEN
+        RETURN QUERY SELECT last_position, NULL::bytea, first_position, 0::bigint, NULL::bytea, records
+        FROM segment_after(after);
+        RETURN QUERY SELECT position, origin, first_seq, last_seq, checksum, record FROM delta_log
+        WHERE position > after AND position <= least(last, segment_last) ORDER BY position LIMIT 1024;
+    END IF;
+END $$;
+
 -- Whether rows become a segment now. `stored_at` is that of the newest one.
 CREATE FUNCTION segment_is_due(is_full boolean, stored_at timestamptz) RETURNS boolean LANGUAGE sql STABLE AS $$
     SELECT is_full AND stored_at NOT BETWEEN now() - interval '30 seconds' AND now() + interval '30 seconds'
@@ -41,7 +76,7 @@ $$;
 -- The first work after a position: a range of rows for a new segment, or a stored segment whose version lists have
 -- been written again. A segment is full at 64 KB, or where the next one begins. Returns no row if nothing is due.
 CREATE FUNCTION next_segment(after bigint, takes_all boolean)
-RETURNS TABLE (first bigint, last bigint, is_stored boolean) LANGUAGE plpgsql STABLE AS $$
+RETURNS TABLE (first bigint, last bigint, is_stored boolean) LANGUAGE plpgsql STABLE SET enable_bitmapscan = off AS $$
 DECLARE
     up_to bigint := CASE WHEN takes_all THEN 9223372036854775807 ELSE (SELECT position FROM projection) END;
     list bigint := (SELECT min(position) FROM event_versions WHERE position > after);

@@ -4,39 +4,21 @@
 
 enum { ALL_ROLES = GS_PG_WRITER | GS_PG_PROJECTOR | GS_PG_READER };
 
-#define STORED_COLUMNS "position, origin, first_seq, last_seq, checksum, record"
-#define ROW_COLUMNS "position, origin, first_seq, last_seq, checksum, bytea(record)"
-/* A segment among rows has no origin. */
-#define SEGMENT_COLUMNS "last_position, NULL, first_position, 0, NULL, records"
-
-/* The first segment that ends after $1. If only its outlines are left, it appears as a damaged one. */
-#define SEGMENT_AFTER                                                                                                 \
-    "SELECT * FROM ((SELECT * FROM log_segments WHERE last_position > $1::bigint ORDER BY last_position LIMIT 1) "    \
-    "UNION ALL (SELECT first_position, segment, '', '' FROM log_segment_origins WHERE segment > $1::bigint ORDER BY " \
-    "segment, first_position LIMIT 1)) AS found ORDER BY last_position, first_position, octet_length(records) DESC "  \
-    "LIMIT 1"
+/* Calling bytea() costs more than reading a small row, and only a compressed value needs it. */
+#define ROW_COLUMNS                                                                                                   \
+    "position, origin, first_seq, last_seq, checksum, CASE WHEN pg_column_size(record) >= octet_length(record) THEN " \
+    "record ELSE bytea(record) END"
 #define SEGMENT_AT                                                                                            \
     "(SELECT * FROM log_segments WHERE last_position >= $1::bigint ORDER BY last_position LIMIT 1) AS found " \
     "WHERE first_position <= $1::bigint"
 
 const struct gs_pg_statement gs_pg_compact_log_statements[] = {
-    /* After $1 and up to $2: either the rows before the next segment, within $3 rows and $4 bytes, or that segment and
-     * the rows in its range. One statement has one snapshot, so no record is missed while it moves. */
-    {"log_page",
-     "WITH segment AS MATERIALIZED (" SEGMENT_AFTER "), "
-     "loose AS MATERIALIZED (SELECT " STORED_COLUMNS " FROM (SELECT next.*, sum(octet_length(record)) OVER (ORDER BY "
-     "position) - octet_length(record) AS before FROM (SELECT " STORED_COLUMNS " FROM delta_log WHERE position > "
-     "$1::bigint AND position <= least($2::bigint, (SELECT first_position - 1 FROM segment)) ORDER BY position "
-     "LIMIT $3::bigint) AS next) AS fitting WHERE before = 0 OR before < $4::bigint), "
-     "chosen AS (SELECT * FROM segment WHERE first_position <= $2::bigint AND NOT EXISTS (SELECT FROM loose)) "
-     "SELECT " ROW_COLUMNS " FROM (SELECT * FROM loose UNION ALL SELECT " SEGMENT_COLUMNS " FROM chosen UNION ALL "
-     "(SELECT " STORED_COLUMNS " FROM delta_log WHERE position > $1::bigint AND position <= (SELECT least($2::bigint, "
-     "last_position) FROM chosen) ORDER BY position LIMIT 1024)) AS page "
-     "ORDER BY origin IS NOT NULL, position",
-     ALL_ROLES},
+    {"log_page", "SELECT " ROW_COLUMNS " FROM log_page($1, $2, $3, $4)", ALL_ROLES},
+    /* The same for one position. */
     {"log_row",
-     "SELECT " ROW_COLUMNS " FROM delta_log WHERE position = $1::bigint UNION ALL SELECT " SEGMENT_COLUMNS
-     " FROM " SEGMENT_AT " AND NOT EXISTS (SELECT FROM delta_log WHERE position = $1::bigint)",
+     "SELECT " ROW_COLUMNS " FROM delta_log WHERE position = $1::bigint UNION ALL SELECT last_position, NULL, "
+                           "first_position, 0, NULL, records FROM " SEGMENT_AT
+     " AND NOT EXISTS (SELECT FROM delta_log WHERE position = $1::bigint)",
      GS_PG_WRITER | GS_PG_READER},
     /* A rebuild writes rows again, so a segment's lists count only where the projection has passed without one. */
     {"versions",
@@ -59,7 +41,7 @@ const struct gs_pg_statement gs_pg_compact_log_statements[] = {
      GS_PG_PROJECTOR},
 
     {"lock_segments", "SELECT lock_segments($1::bigint)", GS_PG_WRITER},
-    {"segment_after", SEGMENT_AFTER, GS_PG_WRITER | GS_PG_PROJECTOR},
+    {"segment_after", "SELECT * FROM segment_after($1)", GS_PG_WRITER | GS_PG_PROJECTOR},
     {"put_segment", "SELECT put_segment($1, $2, $3, $4, $5, $6, $7, $8, $9)", GS_PG_WRITER | GS_PG_PROJECTOR},
     {"drop_segment",
      "WITH origins AS (DELETE FROM log_segment_origins WHERE segment = $1::bigint) "
