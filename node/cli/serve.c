@@ -493,13 +493,23 @@ static uint64_t clamp(uint64_t number, uint64_t least, uint64_t most) {
 }
 
 /* By default, glibc gives threads their own heaps, and each keeps its freed blocks, even large ones. That is faster,
- * but a small budget has no room for them. */
+ * but a small budget has no room for them. Beyond eight heaps per processor, threads share heaps and their locks, so on
+ * a small machine a preempted background job could stall an event loop. A node has about 55 threads. */
 static void fit_allocator(uint64_t budget_bytes) {
-    enum { SMALL_BUDGET_BYTES = 256 << 20, LARGE_BLOCK_BYTES = 1 << 20 };
+    enum {
+        SMALL_BUDGET_BYTES = 256 << 20,
+        AMPLE_BUDGET_BYTES = 1 << 30,
+        LARGE_BLOCK_BYTES = 1 << 20,
+        HEAPS_PER_PROCESSOR = 8,
+        HEAPS_MIN = 64
+    };
     if (budget_bytes > 0 && budget_bytes < SMALL_BUDGET_BYTES) {
         (void)mallopt(M_ARENA_MAX, 1);
         (void)mallopt(M_MMAP_THRESHOLD, LARGE_BLOCK_BYTES);
         (void)mallopt(M_TRIM_THRESHOLD, 2 * LARGE_BLOCK_BYTES);
+    } else if ((budget_bytes == 0 || budget_bytes >= AMPLE_BUDGET_BYTES) &&
+               sysconf(_SC_NPROCESSORS_ONLN) * HEAPS_PER_PROCESSOR < HEAPS_MIN && getenv("MALLOC_ARENA_MAX") == NULL) {
+        (void)mallopt(M_ARENA_MAX, HEAPS_MIN);
     }
 }
 
