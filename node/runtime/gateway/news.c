@@ -18,6 +18,7 @@ struct gs_news {
     void *context;
     struct gs_buffer names;
     bool lost;
+    atomic_bool has_names; /* the loop wakes the hub with the lock held, so the hub would wait for it at once */
     struct gs_followed *followed;
     struct gs_buffer reader_changes;
     atomic_bool has_reader_changes; /* the hub asks for each message, and must not delay the loop by taking the lock */
@@ -72,6 +73,7 @@ void gs_news_tell(struct gs_news *news) {
 
 void gs_news_name(struct gs_news *news, struct gs_slice key) {
     pthread_mutex_lock(&news->lock);
+    atomic_store(&news->has_names, true);
     if (news->heard != NULL && news->names.length + key.length < GS_NEWS_NAMES_BYTES_MAX) {
         gs_buffer_append(&news->names, key.bytes, key.length);
         gs_buffer_byte(&news->names, 0);
@@ -110,7 +112,12 @@ void gs_news_listen(struct gs_news *news, void (*heard)(void *context), void *co
 }
 
 bool gs_news_take_names(struct gs_news *news, struct gs_buffer *ret_names) {
+    if (!atomic_load(&news->has_names)) {
+        ret_names->length = 0;
+        return false;
+    }
     pthread_mutex_lock(&news->lock);
+    atomic_store(&news->has_names, false);
     struct gs_buffer old = *ret_names;
     *ret_names = news->names;
     old.length = 0;
