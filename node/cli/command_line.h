@@ -34,6 +34,7 @@ int gs_cli_watch(int argc, char **argv);
 int gs_cli_rollback(int argc, char **argv);
 int gs_cli_backup(int argc, char **argv);
 int gs_cli_restore(int argc, char **argv);
+int gs_cli_compact(int argc, char **argv);
 int gs_cli_split(int argc, char **argv);
 int gs_cli_verify(int argc, char **argv);
 int gs_cli_salvage(int argc, char **argv);

@@ -46,6 +46,7 @@ static const struct {
     {"rollback", gs_cli_rollback, "cancel all matching events, on every aggregate that they changed"},
     {"backup", gs_cli_backup, "back up a running region's store, or verify a backup"},
     {"restore", gs_cli_restore, "restore a backup, optionally to a point in time"},
+    {"compact", gs_cli_compact, "convert a stopped region's PostgreSQL database to the compact layout"},
     {"split", gs_cli_split, "split a cluster into more shards"},
     {"player-id", gs_cli_player_id, "print the player id of a token's sub claim"},
     {"ban", gs_cli_ban, "reject a subject's requests in every region"},

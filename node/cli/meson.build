@@ -62,6 +62,7 @@ globalstate_exe = executable(
     'request.c',
     'retire.c',
     'salvage.c',
+    'compact.c',
     'salvage_rejected.c',
     'sender.c',
     'serve.c',

@@ -18,6 +18,7 @@ struct gs_audit_engine;
 struct gs_audit_scan;
 struct gs_books;
 struct gs_conversion_methods;
+struct gs_copy_progress;
 struct gs_derived_visitor;
 struct gs_history_reader;
 struct gs_lease_store;
@@ -93,6 +94,12 @@ struct gs_store_engine {
     const struct gs_restore_methods *restore; /* NULL together with `dump` */
     /* NULL if the engine cannot load the backups of another one. See conversion.h. */
     const struct gs_conversion_methods *conversion;
+
+    /* NULL (both) if the engine has only one layout (layout.h). Whether an open store has the compact one. */
+    bool (*is_compact)(struct gs_store *store);
+    /* Converts the existing store to the compact layout, or continues such a conversion. Has the errors of
+     * gs_store_open_existing. */
+    int (*compact)(const char *location, const struct gs_copy_progress *progress, struct gs_problem *problem);
 };
 
 /* The engine that `url` names. NULL if there is none; `problem`, which may be NULL, then lists the valid forms. */

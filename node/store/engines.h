@@ -52,6 +52,9 @@ int gs_sqlite_strip_asides(const char *path, const struct gs_aside_removal *remo
 int gs_postgres_strip_asides(const char *url, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor,
                              struct gs_problem *problem);
 
+bool gs_postgres_is_compact(struct gs_store *store);
+int gs_postgres_compact(const char *url, const struct gs_copy_progress *progress, struct gs_problem *problem);
+
 int gs_postgres_open_books(const char *url, struct gs_books **ret_books);
 struct gs_state_table *gs_postgres_open_state_table(const char *url);
 void gs_postgres_expire_idle_locks(void);

@@ -135,6 +135,7 @@ store_lib = static_library(
     'postgres/clear.c',
     'postgres/client_programs.c',
     'postgres/compact/event_data.c',
+    'postgres/compact/convert.c',
     'postgres/compact/event_statements.c',
     'postgres/compact/event_template.c',
     'postgres/compact/log_edit.c',

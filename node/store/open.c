@@ -48,6 +48,8 @@ static const struct gs_store_engine engines[] = {
         .check_dump = gs_postgres_check_dump,
         .restore = &gs_postgres_restore,
         .conversion = &gs_postgres_conversion,
+        .is_compact = gs_postgres_is_compact,
+        .compact = gs_postgres_compact,
     },
     {.name = "memory", .prefixes = {"memory:"}, .open = gs_memory_open, .open_audit = gs_audit_sqlite_open},
 };

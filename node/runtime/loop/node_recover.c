@@ -9,6 +9,7 @@
 #include "node/runtime/recovery/cut_log.h"
 #include "node/runtime/recovery/recovery.h"
 #include "node/store/engine.h"
+#include "node/store/layout.h"
 #include "node/store/outage.h"
 
 #include <sodium.h>
@@ -207,6 +208,15 @@ static void count_crash(struct gs_node *node, struct gs_core *core) {
     }
 }
 
+static void report_layout(const struct gs_node *node, struct gs_store *store) {
+    const struct gs_store_engine *engine = gs_store_engine_of(node->config.database_url, NULL);
+    if (engine->is_compact != NULL && !engine->is_compact(store) && strcmp(gs_layout_chosen(), "compact") == 0) {
+        gs_log(GS_LOG_WARNING, "layout_unchanged",
+               GS_LAYOUT_SETTING "=compact applies only to a new database, and this one keeps the plain layout; "
+                                 "globalstate compact converts it");
+    }
+}
+
 /* Takes `store`, or opens one if that is NULL, and makes a core from it. */
 static int recover(struct gs_node *node, struct gs_store *store, struct gs_store **ret_store,
                    struct gs_problem *problem) {
@@ -221,6 +231,7 @@ static int recover(struct gs_node *node, struct gs_store *store, struct gs_store
     if (error != 0) {
         return error;
     }
+    report_layout(node, store);
     struct gs_store_witness witness;
     node->notes.store = store;
     error = gs_node_bind_store(node, store, problem);

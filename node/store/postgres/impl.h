@@ -46,6 +46,9 @@ struct gs_pg_checkpoint {
     uint8_t hash[GS_LOG_CHECKSUM_SIZE]; /* of the row; successive checkpoints may have equal positions */
 };
 
+/* A restore (node/store/restore.h) and a conversion open databases that nobody else may use. */
+enum gs_pg_purpose { GS_PG_TO_USE, GS_PG_TO_RESTORE, GS_PG_TO_CONVERT };
+
 struct gs_postgres {
     struct gs_store base;
     struct gs_pg_link link;
@@ -68,9 +71,9 @@ struct gs_postgres {
     bool probe_refused; /* the probe met a final error, and does not reconnect again */
     bool is_migration_blocked; /* by a lock, at the last attempt */
     bool is_taken;             /* another process held the writer's lock at the last attempt */
-    bool is_restoring;         /* see node/store/restore.h */
-    const char *dump;          /* borrowed while the store is being opened; what a restore loads, or NULL */
-    bool expires_when_idle;    /* see gs_pg_lease_watch */
+    enum gs_pg_purpose purpose;
+    const char *dump;       /* borrowed while the store is being opened; what a restore loads, or NULL */
+    bool expires_when_idle; /* see gs_pg_lease_watch */
 };
 
 struct gs_postgres *gs_postgres_of(struct gs_store *store);
@@ -139,6 +142,8 @@ int gs_pg_problem(struct gs_postgres *postgres, int error, struct gs_problem *pr
 /* gs_restore_methods.begin. The store does not reconnect. */
 int gs_postgres_open_unfinished(const char *url, const char *dump, struct gs_store **ret_store,
                                 struct gs_problem *problem);
+/* Opens an existing store, even if its conversion to the compact layout is unfinished. */
+int gs_postgres_open_converting(const char *url, struct gs_store **ret_store, struct gs_problem *problem);
 
 /* postgres/restore.c: GS_EINVAL if the database is marked as unfinished, or the link's error. */
 int gs_pg_check_finished(struct gs_pg_link *link);

@@ -27,4 +27,7 @@ int gs_pg_prepare(struct gs_pg_link *link, unsigned role);
 /* Turns the newest plain schema into the compact one, in the open transaction. Errors as gs_pg_link_command. */
 int gs_pg_layout_make_compact(struct gs_pg_link *link);
 
+/* Collects the planner's statistics for all tables, however long that takes. Errors as gs_pg_link_command. */
+int gs_pg_layout_analyze(struct gs_pg_link *link);
+
 #endif

@@ -1,5 +1,7 @@
 #include "node/base/system/job_health.h"
+#include "node/store/audit/postgres_convert.h"
 #include "node/store/engines.h"
+#include "node/store/layout.h"
 #include "node/store/migration.h"
 #include "node/store/postgres/impl.h"
 #include "node/store/postgres/notes.h"
@@ -63,6 +65,18 @@ static int reconcile(struct gs_postgres *postgres, bool *ret_pending) {
     return error;
 }
 
+/* Until the audit entries have moved, audit_log lacks some of them. A node can do the conversion's later stages. */
+static int check_converted(struct gs_pg_link *link) {
+    bool is_converting = false;
+    const int error = link->is_compact ? gs_audit_postgres_is_converting(link, &is_converting) : 0;
+    if (error == 0 && is_converting) {
+        (void)snprintf(link->trouble, sizeof link->trouble,
+                       "the conversion to the compact layout has not finished; run globalstate compact again");
+        return GS_EINVAL;
+    }
+    return error;
+}
+
 static int prepare_writer(struct gs_postgres *postgres, bool *ret_pending) {
     int error = gs_pg_lease_lock(postgres);
     if (error == GS_EBUSY) {
@@ -70,7 +84,8 @@ static int prepare_writer(struct gs_postgres *postgres, bool *ret_pending) {
         return postgres->epoch > 0 && gs_pg_lease_is_own(postgres) ? GS_ESTORE : GS_EBUSY;
     }
     if (error == 0) {
-        error = postgres->is_restoring ? gs_pg_begin_restore(postgres) : gs_pg_check_finished(&postgres->link);
+        error = postgres->purpose == GS_PG_TO_RESTORE ? gs_pg_begin_restore(postgres)
+                                                      : gs_pg_check_finished(&postgres->link);
     }
     if (error == 0) {
         error = gs_pg_migrate(&postgres->link);
@@ -81,6 +96,9 @@ static int prepare_writer(struct gs_postgres *postgres, bool *ret_pending) {
     }
     if (error == 0) {
         error = gs_pg_prepare(&postgres->link, GS_PG_WRITER);
+    }
+    if (error == 0 && postgres->purpose == GS_PG_TO_USE) {
+        error = check_converted(&postgres->link);
     }
     if (error == 0) {
         error = reconcile(postgres, ret_pending);
@@ -206,13 +224,13 @@ static struct gs_postgres *postgres_new(const char *url) {
     return postgres;
 }
 
-static int open_store(const char *url, bool is_restoring, const char *dump, struct gs_store **ret_store,
+static int open_store(const char *url, enum gs_pg_purpose purpose, const char *dump, struct gs_store **ret_store,
                       struct gs_problem *problem) {
     struct gs_postgres *postgres = postgres_new(url);
     if (postgres == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "not enough memory to open the store");
     }
-    postgres->is_restoring = is_restoring;
+    postgres->purpose = purpose;
     postgres->dump = dump;
     int error = gs_pg_connect(postgres, NULL);
     if (error != 0) {
@@ -225,10 +243,24 @@ static int open_store(const char *url, bool is_restoring, const char *dump, stru
 }
 
 int gs_postgres_open(const char *url, struct gs_store **ret_store, struct gs_problem *problem) {
-    return open_store(url, false, NULL, ret_store, problem);
+    return open_store(url, GS_PG_TO_USE, NULL, ret_store, problem);
 }
 
 int gs_postgres_open_unfinished(const char *url, const char *dump, struct gs_store **ret_store,
                                 struct gs_problem *problem) {
-    return open_store(url, true, dump, ret_store, problem);
+    return open_store(url, GS_PG_TO_RESTORE, dump, ret_store, problem);
+}
+
+int gs_postgres_open_converting(const char *url, struct gs_store **ret_store, struct gs_problem *problem) {
+    const int error = gs_postgres_find(url, &(bool){false}, problem);
+    if (error == GS_ENOTFOUND) {
+        return gs_problem_set(problem, error, NULL,
+                              "the database has no store; for a new one, start the node with " GS_LAYOUT_SETTING
+                              "=compact");
+    }
+    return error != 0 ? error : open_store(url, GS_PG_TO_CONVERT, NULL, ret_store, problem);
+}
+
+bool gs_postgres_is_compact(struct gs_store *store) {
+    return gs_postgres_of(store)->link.is_compact;
 }

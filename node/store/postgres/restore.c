@@ -74,9 +74,8 @@ int gs_pg_begin_restore(struct gs_postgres *postgres) {
 /* Without statistics, the node's first queries would be planned for empty tables. */
 static int finish(struct gs_store *store, struct gs_problem *problem) {
     struct gs_postgres *postgres = gs_postgres_of(store);
-    const int error = run_long(
-        &postgres->link,
-        "ANALYZE delta_log, aggregates, event_rows, event_versions, aggregate_states, audit_log; DROP TABLE " MARK);
+    int error = gs_pg_layout_analyze(&postgres->link);
+    error = error != 0 ? error : run_long(&postgres->link, "DROP TABLE " MARK);
     return gs_pg_problem(postgres, error, problem);
 }
 

@@ -1,0 +1,166 @@
+"""Only `globalstate compact` converts a database, and the result has the same rows and gives the same responses.
+
+usage: test_compact_layout.py GLOBALSTATE [CASE…]
+"""
+import json
+import pathlib
+import re
+import unittest
+
+import test_released
+from features import features_of
+from released import Released, op, patch
+from support.cluster import Cluster, wait_for
+from support.postgres import Postgres
+from support.releases import RELEASES
+from support.standbys import add_process, health
+
+PROGRAM = test_released.PROGRAM
+US = "us-east"
+QUERIES = pathlib.Path(__file__).parents[3] / "sql/QUERIES.md"
+TABLES = ("event_store", "event_rows", "aggregates", "origins", "audit_log", "cache_metadata", "conflicts")
+COLUMNS = ("SELECT attname, format_type(atttypid, atttypmod), attcollation FROM pg_attribute WHERE attnum > 0 AND "
+           "attrelid = '{}'::regclass ORDER BY attnum")
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.server = self.enterContext(Postgres())
+
+    def sql(self, text):
+        return self.server.query("SET search_path = global_state; " + text, US)
+
+    def compact(self, node, *words):
+        return node.cluster.run("compact", *words, **node.environment())
+
+    def convert(self, node):
+        done = self.compact(node, "--yes")
+        self.assertEqual(done.returncode, 0, done)
+        self.assertEqual(self.sql("SELECT layout()"), [["compact"]])
+        return done
+
+    def contents(self, tables=TABLES):
+        return {table: sorted(self.sql(f"SELECT t::text FROM {table} t")) for table in tables}
+
+
+class ReleasedData(Case):
+    def events(self):
+        rows = self.sql("SELECT to_json(e) FROM event_store e ORDER BY position, event, change")
+        return [json.loads(row) for row, in rows]
+
+    def test_every_release_converts_whole(self):
+        checks = test_released.ReleasedData()
+        for release in RELEASES:
+            with self.subTest(release), Released(PROGRAM, self.server, release.commit, start=False) as cluster:
+                before, events = self.contents(("audit_log", "cache_metadata")), self.events()
+                self.convert(cluster[US])
+                self.assertEqual(self.contents(before), before)
+                # Since release 0.4, the row of an insertion also has the ids of its elements.
+                self.assertEqual(list(test_released.differences(events, self.events()))[:5], [])
+                self.assertTrue(not release.is_at_least("0.4.0") or self.events() == events)
+                self.assertLess(int(self.sql("SELECT count(*) FROM delta_log")[0][0]), 10)
+                checks.check_store(cluster, cluster[US], self.server.url(US))
+                cluster.start()
+                checks.check_answers(cluster)
+                cluster.wait_linked()
+                for feature in features_of(release, cluster) if release == RELEASES[-1] else ():
+                    feature.check(self)
+                checks.check_writes(cluster)
+                self.assertNotIn("the checkpoint was discarded", cluster[US].log())
+            self.server.query(f'DROP DATABASE "{US}" WITH (FORCE)')
+
+
+class OneRegion(Case):
+    def setUp(self):
+        super().setUp()
+        self.cluster = self.enterContext(Cluster(PROGRAM, regions=(US,), start=False, GS_SQL_LAYOUT=None))
+        self.node = self.cluster[US]
+        self.node.extra["DATABASE_URL"] = self.server.create(US)
+
+    def play(self):
+        self.node.start()
+        for number in range(30):
+            patch(self.node, "player/ada", op("increment", "/gold", by=number), eventType="trade.settled")
+            patch(self.node, f"guild/g{number % 3}", op("set", "/motto", value=f"é {number}"), data={"n": number})
+            self.node.state("player/ada")
+        self.assertEqual(self.node.stop(), 0)
+
+    def assert_rejected(self, done, status, text):
+        self.assertEqual(done.returncode, status, done)
+        self.assertIn(text, done.stderr)
+
+    def test_the_setting_applies_only_to_a_new_database(self):
+        self.play()
+        self.node.extra["GS_SQL_LAYOUT"] = "compact"
+        self.node.start()
+        self.assertEqual(self.sql("SELECT layout()"), [["plain"]])
+        self.assertEqual(self.node.log().count("layout_unchanged"), 1)
+        self.node.stop()
+        self.node.extra["DATABASE_URL"] = self.server.create("new")
+        self.node.start()
+        self.assertEqual(self.server.query("SELECT global_state.layout()", "new"), [["compact"]])
+        self.assertEqual(self.node.log().count("layout_unchanged"), 1)
+
+    def test_the_tables_and_the_example_queries_have_the_same_rows(self):
+        def read():
+            queries = re.findall(r"^-- .*\n([^;]*);", QUERIES.read_text(encoding="utf-8"), re.MULTILINE)
+            rows = [sorted(self.sql(query)) for query in queries if "delta_log" not in query and "peers" not in query]
+            return self.contents(), rows, [self.sql(COLUMNS.format(table)) for table in TABLES]
+        self.play()
+        self.sql("CREATE ROLE analyst; GRANT USAGE ON SCHEMA global_state TO analyst; "
+                 f"GRANT SELECT ON {', '.join(TABLES)} TO analyst")
+        before = read()
+        self.assertGreaterEqual(sum(map(bool, before[1])), 4)
+        progress = [json.loads(line) for line in self.compact(self.node, "--yes", "--json").stderr.splitlines()]
+        self.assertGreaterEqual(len(progress), 3)
+        self.assertEqual(read(), before)
+        for table in TABLES:
+            self.assertEqual(sorted(self.sql(f"SET ROLE analyst; SELECT t::text FROM {table} t")), before[0][table])
+        self.convert(self.node)  # A second run changes nothing.
+        self.assertEqual(read(), before)
+        self.node.start()
+        self.assertEqual(self.node.state("player/ada"), {"gold": sum(range(30))})
+        self.assertNotIn("new_life", self.node.log().rpartition('"event":"stop')[2])
+
+    def test_the_objects_of_a_studio_prevent_the_conversion(self):
+        self.play()
+        before = self.contents()
+        for name, kind, definition in (
+                ("mine", "VIEW", "AS SELECT * FROM event_store"), ("mine", "VIEW", "AS SELECT * FROM audit_log"),
+                ("mine", "INDEX", "ON event_rows (aggregate_id)"),
+                ("mine", "INDEX", "ON audit_log (target)"), ("mine", "PUBLICATION", "FOR TABLE event_rows"),
+                ("mine", "PUBLICATION", "FOR TABLE audit_log"), ("mine", "PUBLICATION", "FOR TABLE delta_log"),
+                ("mine", "PUBLICATION", "FOR ALL TABLES")):
+            with self.subTest(definition):
+                self.sql(f"CREATE {kind} {name} {definition}")
+                done = self.compact(self.node, "--yes")
+                self.assertEqual(self.sql("SELECT layout()"), [["plain"]])
+                self.sql(f"DROP {kind} {name}")
+                self.assert_rejected(done, 1, name)
+        self.assertEqual(self.contents(), before)
+
+    def test_the_command_names_what_is_wrong(self):
+        self.assert_rejected(self.compact(self.node, "--yes"), 1, "GS_SQL_LAYOUT=compact")
+        self.assert_rejected(self.compact(self.node, "--yes", "--store", "sqlite:absent.db"), 2, "PostgreSQL")
+        self.assert_rejected(self.cluster.run("serve", **{**self.node.environment(), "GS_SQL_LAYOUT": "packed"}), 2,
+                             "GS_SQL_LAYOUT")
+        self.node.start()
+        self.assert_rejected(self.compact(self.node), 2, "--yes")
+        self.assert_rejected(self.compact(self.node, "--yes"), 1, "in use by")
+        self.assertEqual(self.sql("SELECT layout()"), [["plain"]])
+
+    def test_a_standby_takes_over_after_the_conversion(self):
+        self.node.extra["GS_STANDBY"] = "on"
+        self.play()
+        self.convert(self.node)
+        self.node.start()
+        standby = add_process(self.node, "standby")
+        standby.start(wait=False)
+        wait_for("the standby", lambda: health(standby)["role"] == "standby")
+        self.node.stop()
+        wait_for("the takeover", standby.ready, 60)
+        self.assertEqual(standby.state("player/ada"), {"gold": sum(range(30))})
+
+
+if __name__ == "__main__":
+    unittest.main()
