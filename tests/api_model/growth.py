@@ -9,7 +9,9 @@ from world import KEYS, REGIONS
 
 def add_growth(rng: random.Random, faults: list[Step]) -> list[Step]:
     """Splits the cluster at two of the joins, and may move the stopped region to PostgreSQL."""
-    faults = [{**step, "converts": rng.random() < 0.7} if step["do"] == "stop" else step for step in faults]
+    def with_move(step: Step, draw: float) -> Step:
+        return {**step, "converts": draw < 0.7, "compacts": draw < 0.45}
+    faults = [with_move(step, rng.random()) if step["do"] == "stop" else step for step in faults]
     joins = [index for index, step in enumerate(faults) if step["do"] == "join"]
     first, second = sorted(rng.sample(joins, 2))
     for index, shard in ((second, [rng.choice((1, 3)), 4]), (first, [1, 2])):

@@ -286,13 +286,14 @@ class Regions:
 
     # Growth
 
-    def convert(self, region: str) -> None:
-        """Moves the stopped region to PostgreSQL."""
+    def convert(self, region: str, compacts: bool) -> None:
+        """Moves the stopped region to PostgreSQL, and may convert that database to the compact layout."""
         node, self.has_grown = self.cluster[region], True
         url = self.resources.enter_context(Postgres()).create(region)
         self.resources.callback(lambda: self.cluster[region].kill())
-        for command in ("backup", "restore"):
-            done = self.cluster.run(command, node.directory + "/backup", **node.environment())
+        backup = node.directory + "/backup"
+        for words in (("backup", backup), ("restore", backup), *[("compact", "--yes")] * compacts):
+            done = self.cluster.run(*words, **node.environment())
             assert done.returncode == 0, done
             node.extra.update(CLOSE_SOON, DATABASE_URL=url)
 

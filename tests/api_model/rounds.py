@@ -40,7 +40,7 @@ def inject(regions: Regions, scenarios: list[Scenario], step: Step) -> None:
     elif step["do"] == "stop":
         regions.stop(step["region"], step.get("killed", False))
         if step.get("converts"):
-            regions.convert(step["region"])
+            regions.convert(step["region"], bool(step.get("compacts")))
         if step.get("suspends") and not regions.drained:
             regions.suspend(step["region"])
     elif step["do"] == "drain":

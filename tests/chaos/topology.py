@@ -14,7 +14,7 @@ from services import Service, Supervisor
 from transport import probe
 
 REGIONS = ("eu-west", "us-east", "ap-south")
-UNDER_PATRONI = "eu-west"
+UNDER_PATRONI, WITH_PLAIN_LAYOUT = "eu-west", "ap-south"
 PROCESSES = ("a", "b")
 HTTP_PORT, STREAM_PORT, GOSSIP_PORT = 8087, 8088, 8089
 PROGRAM = str(HOME / "globalstate")
@@ -78,6 +78,7 @@ class Region:
                 machine.name, machine, [PROGRAM, "serve"], **SETTINGS, GS_REGION=name,
                 GS_KEY_FILE=str(HOME / f"{name}.key"), GS_DATA_DIR=str(machine.disk / "data"),
                 GS_WITNESS_DIR=str(machine.disk), GS_TRUSTED_PROXIES=edge.address, DATABASE_URL=self.database.url(),
+                GS_SQL_LAYOUT="plain" if name == WITH_PLAIN_LAYOUT else "compact",
                 REDIS_URL=f"redis://{edge.address}", SERVER_ADDR=f"{machine.address}:{HTTP_PORT}",
                 STREAM_ADDR=f"{machine.address}:{STREAM_PORT}", GOSSIP_ADDR=f"{machine.address}:{GOSSIP_PORT}",
                 FAKETIME_TIMESTAMP_FILE=str(HOME / f"{machine.name}.clock"))

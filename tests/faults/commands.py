@@ -63,6 +63,29 @@ def restore_at(regions):
     assert '"timeline":""' not in timeline and '"timeline":"' in timeline, f"the timeline is missing: {timeline}"
 
 
+def compact(regions):
+    """After a failed conversion, the node refuses to start or has all data. The views then have the same rows."""
+    node = regions.victim
+    node.is_exposed = False
+    node.launch().wait_serving().stop()  # This completes the event tables and the audit log.
+    last_entry = regions.server.query("SELECT max(number) FROM global_state.audit_log", regions.database)[0][0]
+
+    def audit_entries():
+        return regions.server.query(f"SELECT * FROM global_state.audit_log WHERE number <= {last_entry} AND "
+                                    "minute IS NULL ORDER BY number", regions.database)
+    before = audit_entries()
+    regions.plan.arm()
+    done = node.run("compact", "--yes", is_exposed=True)
+    regions.plan.disarm()
+    if done.returncode != 0:
+        check_refused_or_complete(regions, "after a failed conversion")
+        node.must_run("compact", "--yes")
+    assert regions.server.query("SELECT global_state.layout()", regions.database) == [["compact"]]
+    assert before and audit_entries() == before, "the conversion has changed the audit log"
+    node.launch().wait_serving()
+    check_law(regions)
+
+
 def run_split_step(regions, *words):
     """Returns whether the step has succeeded. The plan stays armed for the next step only if it was not reached."""
     done = regions.victim.run("split", *words, "--split", SPLIT, is_exposed=True)

@@ -33,8 +33,10 @@ def use_database(regions):
 
 
 def restart(node):
-    """A node writes a checkpoint soon after it has replayed its log."""
+    """A node writes a checkpoint soon after it has replayed its log. A compact log gets its segments at once."""
     node.kill()
+    if node.environment().get("GS_SQL_LAYOUT") == "compact" and "DATABASE_URL" in node.extra:
+        node.must_run("compact", "--yes")
     node.launch().wait_serving()
 
 

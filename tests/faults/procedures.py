@@ -7,7 +7,7 @@ import replacements
 import serving
 from plan import FAULTS
 
-TURNS = 9
+TURNS = 13
 
 
 class Procedure(NamedTuple):
@@ -15,11 +15,11 @@ class Procedure(NamedTuple):
     prepare: Callable
     region_count: int = 1
     needs_directory: bool = False  # An earlier release has left data there that the database lacks.
-    uses_postgres: bool = False
+    layout: str = ""  # of its PostgreSQL database; without one, the procedure uses SQLite
 
     @property
     def faults(self):
-        may_lose_directory = self.uses_postgres and not self.needs_directory
+        may_lose_directory = bool(self.layout) and not self.needs_directory
         return [name for name, fault in FAULTS.items() if may_lose_directory or not fault.loses_directory]
 
 
@@ -50,7 +50,10 @@ ON_POSTGRES = {
     **REPLACEMENTS,
 }
 PROCEDURES = {**ON_BOTH_STORES,
-              **{"pg-" + name: procedure._replace(uses_postgres=True) for name, procedure in ON_POSTGRES.items()}}
+              **{"pg-" + name: procedure._replace(layout="plain") for name, procedure in ON_POSTGRES.items()},
+              "pg-compact": Procedure(commands.compact, preparations.truncated, layout="plain"),
+              **{"compact-" + name: procedure._replace(layout="compact") for name, procedure in ON_POSTGRES.items()
+                 if not procedure.needs_directory}}
 IN_EVERY_SAMPLE = ["pg-" + name for name in REPLACEMENTS]  # Out of their turn, these run only without a fault.
 
 

@@ -21,10 +21,11 @@ class Regions(Cluster):
     """The faults affect the last region, `victim`. With a `server`, that region has a database, which is at first not
     its store."""
 
-    def __init__(self, program, library, count, server):
+    def __init__(self, program, library, count, server, layout=""):
         self.library, self.server = os.path.abspath(library), server
         self.plan, self.has_replaced_machine = None, False
-        super().__init__(program, REGIONS[:count], start=False, node_type=SupervisedNode, **SETTINGS)
+        super().__init__(program, REGIONS[:count], start=False, node_type=SupervisedNode,
+                         GS_SQL_LAYOUT=layout or None, **SETTINGS)
         self.victim = self[REGIONS[count - 1]]
         self.ledger = Ledger()
         self.facts = {}  # what a preparation leaves for its procedures

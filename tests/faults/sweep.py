@@ -92,15 +92,14 @@ class Sweep:
 
     def run(self, names):
         def preparation_of(name):
-            return PROCEDURES[name].uses_postgres, PROCEDURES[name].prepare.__name__, PROCEDURES[name].region_count
+            return PROCEDURES[name].layout, PROCEDURES[name].prepare.__name__, PROCEDURES[name].region_count
 
         with contextlib.ExitStack() as stack:
-            for (uses_postgres, _, count), group in itertools.groupby(sorted(names, key=preparation_of),
-                                                                      preparation_of):
-                if uses_postgres and not self.server:
+            for (layout, _, count), group in itertools.groupby(sorted(names, key=preparation_of), preparation_of):
+                if layout and not self.server:
                     self.server = stack.enter_context(Postgres(autovacuum="off"))
                 with Regions(self.options.program, self.options.library, count,
-                             self.server if uses_postgres else None) as regions:
+                             self.server if layout else None, layout) as regions:
                     self.run_prepared(list(group), regions)
 
 

@@ -11,6 +11,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+/* The run with the plain layout covers SQLite. */
+__attribute__((constructor)) static void omit_repeated_cases(void) {
+    if (getenv("TEST_SQL_LAYOUT") != NULL) {
+        cmocka_set_skip_filter("sqlite *");
+    }
+}
+
 void test_sql(const char *url, const char *sql, char *ret_answer, size_t size) {
     PGconn *conn = PQconnectdb(url);
     PGresult *result = PQexec(conn, sql);
