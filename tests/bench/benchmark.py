@@ -210,7 +210,7 @@ def run_block(options: argparse.Namespace, name: str, tokens: str) -> bool:
         with contextlib.ExitStack() as stack:
             stage = Stage(options, tokens, stack)
             text = small(stage) if name == "small" else MEASUREMENTS[name](stage)
-            if name != "soak":  # That row reports the steal time of single minutes.
+            if not name.startswith("soak"):  # Those rows report the steal time of single minutes.
                 text += steal_note((stolen_seconds() - stolen) / (time.monotonic() - begun))
             failed = failures(stage.turns)
             publish(options, text + (f"\nFailures: {', '.join(failed)}.\n" if failed else ""), name)
@@ -228,7 +228,7 @@ def parse_options() -> argparse.Namespace:
                         help="a comma-separated selection of rows and groups (manual). "
                              + "".join(f"The group {name}: {', '.join(rows)}. " for name, rows in GROUPS.items())
                              + f"In no group: {', '.join(LONG)}, market")
-    parser.add_argument("--soak-minutes", type=float, help="the duration of the row soak (30)")
+    parser.add_argument("--soak-minutes", type=float, help="the duration of the rows soak and soak-postgres (30)")
     parser.add_argument("--scale", type=float,
                         help="shrinks the sizes, rates and waits of all but the small rows, for a trial that does not "
                              "change the manual (1)")
@@ -270,7 +270,7 @@ def parse_options() -> argparse.Namespace:
 def main() -> int:
     options = parse_options()
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    listeners = CLIENTS if "soak" in options.rows else 1000
+    listeners = CLIENTS if {"soak", "soak-postgres"} & set(options.rows) else 1000
     clients = max([64, int(listeners * options.scale), *(case.clients for case in small_cases(options))])
     needed = clients + 500
     if files < needed:

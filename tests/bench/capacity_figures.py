@@ -44,22 +44,22 @@ def disk_bytes(node, server, database):
     return total + (int(server.query(f"SELECT pg_database_size('{database}')")[0][0]) if server else 0)
 
 
-def measure_disk(program, server, count, batch, keyed, packed, writers=WRITERS):
-    database = f"db{batch}{int(keyed)}{int(packed)}"
+def measure_disk(program, server, count, batch, keyed, layout, writers):
+    database = f"{layout}_{batch}_{int(keyed)}_{writers}"
     with Cluster(program, regions=REGIONS[:1], start=False) as cluster:
         node = cluster[REGIONS[0]]
         if server:
-            node.extra["DATABASE_URL"] = server.create(database)
+            node.extra.update(DATABASE_URL=server.create(database), GS_SQL_LAYOUT=layout)
         sizes = []
         for events in (2 * PLAYERS, count):
             node.start()
-            if packed:
-                server.query("SELECT global_state.pack_events(true)", database)
             write(node, events, batch, keyed, writers)
             node.call("GET", "/events/player/p0?limit=1")  # waits until the history is indexed
             node.stop()
+            if layout == "compact":  # This does at once what the node does within a minute.
+                cluster.run("compact", "--yes", timeout=600, **node.environment()).check_returncode()
             sizes.append(disk_bytes(node, server, database))
-    print(f"{'PostgreSQL' if server else 'SQLite':10s} {'packed' if packed else '':6s} {batch:3d} events per request, "
+    print(f"{'PostgreSQL' if server else 'SQLite':10s} {layout:7s} {batch:3d} events per request, "
           f"{'with' if keyed else 'no':4s} Idempotency-Key, {writers} writers: "
           f"{(sizes[1] - sizes[0]) / count:5.0f} bytes per event")
 
@@ -90,11 +90,10 @@ def main():
     parser.add_argument("--connections", type=int, default=900)
     arguments = parser.parse_args()
     with Postgres() as postgres:
-        for server, packed in ((None, False), (postgres, False), (postgres, True)):
-            for batch, keyed in ((1, False), (1, True), (100, False)):
+        for server, layout in ((None, ""), (postgres, "compact"), (postgres, "plain")):
+            for batch, keyed, writers in ((1, True, 1), (1, True, WRITERS), (1, False, WRITERS), (100, False, WRITERS)):
                 count = arguments.events * (1 if batch == 1 else 5)
-                measure_disk(arguments.program, server, count, batch, keyed, packed)
-    measure_disk(arguments.program, None, arguments.events, 1, False, False, writers=1)
+                measure_disk(arguments.program, server, count, batch, keyed, layout, writers)
     measure_connections(arguments.program, arguments.connections)
 
 

@@ -98,10 +98,12 @@ def saturation(stage: Stage) -> str:
                        *costs))
 
 
-def soak(stage: Stage) -> str:
-    minutes, side = stage.options.soak_minutes, stage.node()
+def soak(stage: Stage, postgres: bool = False) -> str:
+    minutes, side = stage.options.soak_minutes, stage.node(postgres=postgres)
     game, periods = Game(stage, side, stage.scaled(CLIENTS)), math.ceil(minutes)
     stage.settle(side)
+    for server in side.databases:
+        server.set_niceness(os.getpriority(os.PRIO_PROCESS, side.pids[0]))
     resident, stolen = [], []
 
     def sample() -> None:
@@ -236,4 +238,5 @@ def headline(page: Path) -> str:
 Measurement = Callable[[Stage], str]
 REALISTIC: dict[str, Measurement] = {"saturation": saturation, "cost": cost, "hit-rate": hit_rate, "keys": keys,
                                      "reward": reward}
-LONG: dict[str, Measurement] = {"soak": soak, "population": population}  # They run only if they are named.
+LONG: dict[str, Measurement] = {  # They run only if they are named.
+    "soak": soak, "soak-postgres": lambda stage: soak(stage, postgres=True), "population": population}

@@ -109,7 +109,8 @@ class World:
         self.cluster.trust_file = str(self.folder / "trust")
         self.cluster.write(self.cluster.token_file, TOKEN)
         self.active = {region: self.add_node(region) for region in REGIONS[:options.regions]}
-        self.active[POSTGRES_REGION].extra.update(DATABASE_URL=self.postgres.url(), GS_STANDBY="on")
+        self.active[POSTGRES_REGION].extra.update(DATABASE_URL=self.postgres.url(), GS_STANDBY="on",
+                                                  GS_SQL_LAYOUT="compact")
         shutil.rmtree(self.folder / f"{POSTGRES_REGION}-b", ignore_errors=True)
         self.standby: Node = add_process(self.active[POSTGRES_REGION], "b")
         for node in self.cluster:

@@ -140,14 +140,12 @@ def traffic(stage: Stage) -> str:
 
 def storage(stage: Stage) -> str:
     output = script(stage, "capacity", "--events", max(200, stage.scaled(20_000)), "--connections", 1)
-    shapes = {"one event per request": " 1 events per request, no",
-              "one event per request, with `Idempotency-Key`": " 1 events per request, with",
-              "100 events per request": " 100 events per request, no"}
-    shared, alone = numbers(output, "SQLite +1 events per request, no.*: #")
-    return (markdown(["bytes per event", "SQLite", "PostgreSQL", "PostgreSQL, [packed](postgresql.md#packed-events)"],
-                     *([title, *cells(output, shape + ".*8 writers: #", "")] for title, shape in shapes.items()))
-            + f"\nOn SQLite, a write that shares its commit with no other takes about {max(0, alone - shared):,.0f} "
-              "bytes more.\n")
+    shapes = {"one event per commit, with `Idempotency-Key`": " 1 events per request, with.*1 writers",
+              "one event per request, with `Idempotency-Key`": " 1 events per request, with.*8 writers",
+              "one event per request": " 1 events per request, no.*8 writers",
+              "100 events per request": " 100 events per request, no.*8 writers"}
+    return markdown(["bytes per event", "SQLite", "PostgreSQL, [compact](postgresql.md#layouts)", "PostgreSQL, plain"],
+                    *([title, *cells(output, shape + ": #", "")] for title, shape in shapes.items()))
 
 
 def cache(stage: Stage) -> str:

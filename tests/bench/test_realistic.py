@@ -80,8 +80,8 @@ class Realistic(unittest.TestCase):
         rows, text = [*REALISTIC, *DEPLOYMENTS, *LONG], self.page.read_text()
         self.page.write_text(text + "".join(line for row in rows for line in markers(row) if line not in text))
         done = subprocess.run([sys.executable, benchmark.__file__, "--program", PROGRAM, "--load", LOAD, "--rows",
-                               "realistic,soak,population", "--scale", "0.001", "--soak-minutes", "0.01", "--seconds",
-                               "0.1", "--rounds", "1", "--patience", "120", "--page", self.page],
+                               "realistic,soak,soak-postgres,population", "--scale", "0.001", "--soak-minutes", "0.01",
+                               "--seconds", "0.1", "--rounds", "1", "--patience", "120", "--page", self.page],
                               capture_output=True, text=True)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual("".join(split_page(self.page, row)[1] + "\n" for row in rows), done.stdout)

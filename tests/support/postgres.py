@@ -169,6 +169,13 @@ class Postgres:
             if number == signal.SIGKILL:
                 wait_for_progress("the server's children end", lambda: children.isdisjoint(running_processes()), 60)
 
+    def set_niceness(self, niceness):
+        """Applies to all of the server's processes, including later ones."""
+        for pid, parent in running_processes().items():
+            if self.process.pid in (pid, parent):
+                with contextlib.suppress(OSError):
+                    os.setpriority(os.PRIO_PROCESS, pid, niceness)
+
     def restart(self, number=signal.SIGQUIT):
         self.stop(number)
         self.start()
