@@ -133,7 +133,7 @@ node_start() {
     if [[ -f $cluster/redis ]]; then cache=("REDIS_URL=$(redis_url "$region")"); fi
     if has_standbys; then role=(GS_STANDBY=on); fi
     if has_shards; then role+=("GS_SHARD=$shard/$(<"$cluster/shards")"); fi
-    env -i PATH="$PATH" "${given[@]}" "${database[@]}" "${cache[@]}" "${role[@]}" \
+    env -i PATH="$PATH" GS_SQL_LAYOUT=compact "${given[@]}" "${database[@]}" "${cache[@]}" "${role[@]}" \
         GS_REGION="$region" GS_CLUSTER=demo GS_LOCATION="${location[$region]}" \
         SERVER_ADDR="127.0.0.1:$(node_port "$node")" STREAM_ADDR="127.0.0.1:$(stream_port "$node")" \
         GOSSIP_ADDR="127.0.0.1:$(gossip_port "$node")" \
