@@ -1,5 +1,6 @@
 """The checks that must pass after every procedure, whichever fault has interrupted it."""
 from supervised import PATIENCE, POLL_SECONDS
+from support.compression import row_contents
 from support.marks import mark, marks_in_files
 from support.waits import wait_for
 
@@ -31,7 +32,7 @@ def places_of(regions, hero):
     """The victim's files that contain the hero's marked texts, and its database if that does."""
     places, server = marks_in_files(regions.victim).get(hero, []), regions.server
     dump = server.run("pg_dump", "--data-only", regions.url) if server else ""
-    return places + ["PostgreSQL"] * (mark(hero) in dump or mark(hero).encode().hex() in dump)
+    return places + ["PostgreSQL"] * (mark(hero).encode() in row_contents(dump))
 
 
 def check_health(node, expected_conditions):

@@ -9,6 +9,7 @@ from law import check_erased, check_law, places_of
 from preparations import BATCH_SIZE, BATCHES_FOR_OLD_KEYS, LOST_WRITES, REPORTER, begin_game
 from supervised import PATIENCE
 from support.backends import action, write_folder
+from support.segments import has_only_newest_rows, make_segments_due
 from support.waits import wait_for, wait_for_progress
 
 BACKGROUND_SECONDS = 2
@@ -48,6 +49,19 @@ def erasure(regions):
         wait_for(lambda: f"the erased values leave {places_of(regions, 'ada')}",
                  lambda: regions.supervise() or not places_of(regions, "ada"), PATIENCE, 1)
     check_law(regions, check_more)
+
+
+def segments(regions):
+    """The node moves its log into segments, while it writes and while retention changes older segments."""
+    node = regions.victim.launch().wait_serving()
+    regions.plan.arm()
+    make_segments_due(regions.server, regions.database)
+    for _ in range(2):
+        regions.ledger.write(node, 4, BATCH_SIZE)
+        wait_for_progress("the log is in segments",
+                          lambda: regions.supervise() or has_only_newest_rows(regions.server, regions.database),
+                          PATIENCE, 0.3)
+    check_law(regions)
 
 
 def schema(regions):
