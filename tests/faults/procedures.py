@@ -52,6 +52,7 @@ ON_POSTGRES = {
 PROCEDURES = {**ON_BOTH_STORES,
               **{"pg-" + name: procedure._replace(layout="plain") for name, procedure in ON_POSTGRES.items()},
               "pg-compact": Procedure(commands.compact, preparations.truncated, layout="plain"),
+              "compact-segments": Procedure(serving.segments, preparations.truncated, layout="compact"),
               **{"compact-" + name: procedure._replace(layout="compact") for name, procedure in ON_POSTGRES.items()
                  if not procedure.needs_directory}}
 IN_EVERY_SAMPLE = ["pg-" + name for name in REPLACEMENTS]  # Out of their turn, these run only without a fault.

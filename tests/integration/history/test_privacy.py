@@ -97,8 +97,8 @@ class Privacy(unittest.TestCase):
     def has_secret(self, region):
         """In the files of the region's own, or in what SQL shows."""
         if region == US:
-            rows = self.server.query(f"SELECT count(*) FROM global_state.event_store WHERE data::text LIKE '%{SECRET}%'",
-                                     US)
+            rows = self.server.query("SELECT count(*) FROM global_state.event_store "
+                                     f"WHERE data::text LIKE '%{SECRET}%'", US)
             return rows != [["0"]] or log_contains(self.server, US, SECRET)
         found = False
         try:

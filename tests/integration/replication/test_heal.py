@@ -346,7 +346,8 @@ class Heal(unittest.TestCase):
             node.stop()
             (last,), = server.query("UPDATE global_state.log_segments SET records = set_byte(records, 99, "
                                     "get_byte(records, 99) # 4) WHERE first_position = 1 RETURNING last_position", US)
-            found = self.cluster.run("verify", "--store", node.extra["DATABASE_URL"], "--trust", self.cluster.trust_file)
+            found = self.cluster.run("verify", "--store", node.extra["DATABASE_URL"],
+                                     "--trust", self.cluster.trust_file)
             self.assertIn("record 1: its checksum does not match", found.stdout + found.stderr)
             server.query("DELETE FROM global_state.checkpoints", US)
             rows = {int(position) for position, in server.query("SELECT position FROM global_state.delta_log", US)}

@@ -17,7 +17,7 @@ const struct gs_pg_statement gs_pg_compact_log_statements[] = {
     /* The same for one position. */
     {"log_row",
      "SELECT " ROW_COLUMNS " FROM delta_log WHERE position = $1::bigint UNION ALL SELECT last_position, NULL, "
-                           "first_position, 0, NULL, records FROM " SEGMENT_AT
+     "first_position, 0, NULL, records FROM " SEGMENT_AT
      " AND NOT EXISTS (SELECT FROM delta_log WHERE position = $1::bigint)",
      GS_PG_WRITER | GS_PG_READER},
     /* A rebuild writes rows again, so a segment's lists count only where the projection has passed without one. */
