@@ -111,20 +111,24 @@ JOIN audit_names s ON s.number = audit_subject(e.number, e.links) AND NOT s.is_p
     AND e.time >= date_trunc('day', s.due, 'UTC') AND e.time < date_trunc('day', s.due, 'UTC') + interval '24 hours'
 LEFT JOIN audit_names p ON p.number = audit_path(e.number, e.links) AND p.is_path;
 
--- The sums of audit_counts. Additions are first added up by name, so that few names have to be looked up.
+-- The sums of audit_counts. Additions are first added up by name, so that few names have to be looked up. The planner
+-- cannot estimate the arrays: OFFSET makes it use the primary keys, and a group key of type xid, which has no order,
+-- makes it hash the additions.
 CREATE VIEW audit_open_sums AS
 SELECT min(first) >> 16 AS number, audit_time(minute * 60000 + (min(first) & 65535)) AS time,
     audit_time(minute * 60000 + max(last)) AS last, kind, s.name AS subject,
     (array_agg(coalesce(part.address, s.address) ORDER BY newest DESC))[1] AS address, action, status, code,
-    sum(count)::bigint AS count, minute, min(form) AS form, min(s.number) AS name
-FROM (SELECT c.minute, f.kind, f.action, f.status, f.code, a.address, min(c.form) AS form,
-          c.form + (addition >> 16 & 4095) - (addition >> 28) AS name,
-          min((c.form << 16) + (addition & 268435455)) AS first, max(c.form + (addition >> 16 & 4095)) AS newest,
-          max(coalesce(repeat, addition) & 65535) AS last, sum(coalesce(repeat >> 16, 1)::float8) AS count
-      FROM audit_counts c JOIN audit_forms f ON f.number = c.form,
-          LATERAL (SELECT unnest(additions), unnest(repeats), unnest(addresses)) AS a (addition, repeat, address)
-      GROUP BY 1, 2, 3, 4, 5, 6, 8) AS part
-JOIN audit_names s ON s.number = part.name AND NOT s.is_path
+    sum(count)::bigint AS count, minute, min(form) AS form, min(part.name) AS name
+FROM (SELECT minute, kind, action, status, code, array_agg(c.ctid) AS places FROM audit_counts c,
+          LATERAL (SELECT kind, action, status, code FROM audit_forms WHERE number = c.form OFFSET 0) AS f
+      GROUP BY 1, 2, 3, 4, 5) AS series,
+    LATERAL (SELECT form + (addition >> 16 & 4095) - (addition >> 28) AS name, address, min(form) AS form,
+            min((form << 16) + (addition & 268435455)) AS first, max(form + (addition >> 16 & 4095)) AS newest,
+            max(coalesce(repeat, addition) & 65535) AS last, sum(coalesce(repeat >> 16, 1)::float8) AS count
+        FROM (SELECT form, unnest(additions) AS addition, unnest(repeats) AS repeat, unnest(addresses) AS address
+              FROM unnest(places) AS place, LATERAL (SELECT * FROM audit_counts WHERE ctid = place OFFSET 0) AS c) AS a
+        GROUP BY 1, 2, '0'::xid) AS part,
+    LATERAL (SELECT name, address FROM audit_names WHERE number = part.name AND NOT is_path OFFSET 0) AS s
 GROUP BY minute, kind, s.name, action, status, code;
 
 CREATE VIEW audit_log AS
@@ -206,7 +210,7 @@ END $$;
 
 -- Folds the oldest unfinished minute if it precedes `before`. Returns the oldest one that is left, or NULL.
 CREATE FUNCTION audit_fold(before bigint) RETURNS bigint LANGUAGE plpgsql
-SET jit = off SET enable_sort = off SET work_mem = '32MB' AS $$
+SET jit = off SET work_mem = '32MB' AS $$
 DECLARE
     oldest bigint := (SELECT min(minute) FROM audit_counts);
 BEGIN
