@@ -65,12 +65,14 @@ CREATE FUNCTION event_field(head bytea, n integer) RETURNS text LANGUAGE sql IMM
 SELECT split_part(encode(head, 'hex'), 'a', n)
 $$;
 
--- The JSON text of ops (1), data (2) or metadata (3).
+-- The JSON text of ops (1), data (2) or metadata (3). A whole row has the phrases of unpack_ops.
 CREATE FUNCTION event_json(n integer, template text, id text, numbers bytea, texts text) RETURNS text
 LANGUAGE sql STABLE PARALLEL SAFE AS $$
-SELECT CASE WHEN numbers IS NULL THEN nullif(split_part(texts, chr(1), n), '')
-    ELSE format(template, VARIADIC string_to_array(concat_ws(chr(1), coalesce(id, ''), texts,
-        translate(encode(numbers, 'hex'), 'abcd', chr(1) || '-.+')), chr(1))) END
+SELECT CASE WHEN numbers IS NULL THEN replace(replace(replace(replace(replace(replace(
+        nullif(split_part(texts, chr(31), n), ''), chr(1), '{"op":"increment","path":"'), chr(2), '{"op":"set","path":"'),
+        chr(3), '{"op":"'), chr(4), '","path":"'), chr(5), '","by":'), chr(6), '","value":')
+    ELSE format(template, VARIADIC string_to_array(concat_ws(chr(31), coalesce(id, ''), texts,
+        translate(encode(numbers, 'hex'), 'abcd', chr(31) || '-.+')), chr(31))) END
 $$;
 GRANT EXECUTE ON FUNCTION event_field, event_json TO PUBLIC; -- every reader of event_store calls them
 
@@ -262,8 +264,8 @@ BEGIN
         WHERE month IS NOT NULL ON CONFLICT DO NOTHING)
     UPDATE event_heads e SET numbers = NULL,
         head = decode(regexp_replace(encode(head, 'hex'), '^\d+', (f.shape | 1)::text), 'hex'),
-        texts = concat(CASE p[6] WHEN 0 THEN event_json(1, f.ops, id, numbers, texts) ELSE '[]' END, chr(1),
-            CASE p[5] WHEN 0 THEN event_json(2, f.data, id, numbers, texts) END, chr(1),
+        texts = concat(CASE p[6] WHEN 0 THEN event_json(1, f.ops, id, numbers, texts) ELSE '[]' END, chr(31),
+            CASE p[5] WHEN 0 THEN event_json(2, f.data, id, numbers, texts) END, chr(31),
             CASE p[5] WHEN 0 THEN event_json(3, f.metadata, id, numbers, texts) END)
     FROM found f WHERE e.aggregate = f.aggregate AND e.version = f.version AND e.at = f.at;
     PERFORM release_dropped_labels(0);

@@ -32,19 +32,11 @@ static uint8_t find_phrase(const uint8_t *at, const uint8_t *end) {
     return 0;
 }
 
-void gs_pg_put_packed_ops(struct gs_buffer *out, struct gs_buffer *json) {
-    static const uint8_t replacement[] = {'f', 'f', 'f', 'd'};
-    if (json->failed != 0) {
-        out->failed = json->failed;
-        return;
-    }
+void gs_pg_pack_phrases(struct gs_buffer *json) {
     const uint8_t *end = json->bytes + json->length;
     size_t length = 0;
-    for (uint8_t *at = json->bytes; at < end;) {
+    for (const uint8_t *at = json->bytes; at < end;) {
         if (*at == '\\') { /* an escape, which is copied with its next byte */
-            if (begins_with(at, end, "\\u0000")) {
-                memcpy(at + 2, replacement, sizeof replacement);
-            }
             json->bytes[length++] = *at++;
             json->bytes[length++] = *at++;
             continue;
@@ -53,8 +45,18 @@ void gs_pg_put_packed_ops(struct gs_buffer *out, struct gs_buffer *json) {
         json->bytes[length++] = phrase != 0 ? phrase : *at;
         at += phrase != 0 ? strlen(phrases[phrase - 1]) : 1;
     }
+    json->length = length;
+}
+
+void gs_pg_put_packed_ops(struct gs_buffer *out, struct gs_buffer *json) {
+    if (json->failed != 0) {
+        out->failed = json->failed;
+        return;
+    }
+    gs_pg_replace_nul_escapes(json);
+    gs_pg_pack_phrases(json);
     struct gs_buffer string = {0};
-    gs_json_write_string(json->bytes, length, &string);
+    gs_json_write_string(json->bytes, json->length, &string);
     gs_pg_put_json(out, gs_slice_make(string.bytes, string.length));
     out->failed = string.failed != 0 ? string.failed : out->failed;
     gs_buffer_close(&string);

@@ -1,6 +1,7 @@
 /* Writes the narrow rows of events, and the labels that they refer to (README.md). */
 #include "node/store/postgres/compact/event_template.h"
 #include "node/store/postgres/copy.h"
+#include "node/store/postgres/packed_ops.h"
 #include "node/store/postgres/project.h"
 
 #include <sodium.h>
@@ -239,6 +240,7 @@ static int put(struct gs_pg_slice *slice, const struct gs_pg_event *event) {
     gs_pg_put_time(row, gs_hlc_ms(event->entry.clock));
     put_head(row, &labels->text, event, shape, actor);
     if (is_whole) {
+        gs_pg_pack_phrases(json);
         gs_pg_put_null(row);
         gs_pg_put_bytes(row, slice_of(json));
     } else {

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 
 enum {
-    GS_TEMPLATE_SEPARATOR = 1, /* between texts; JSON has no control characters */
+    GS_TEMPLATE_SEPARATOR = 31, /* between texts; JSON has no control characters */
     GS_TEMPLATE_TEXTS_MAX = 100,
     GS_TEMPLATE_JSON_MAX = 4096
 };
