@@ -27,7 +27,7 @@ postgres_conformance_tests = [
   ['store_pieces', files('stores/test_store_pieces.c'), [store_fixture, sqlite]],
   ['store_patches', files('stores/test_store_patches.c'), [store_fixture]],
   ['store_rewrite', files('stores/test_store_rewrite.c'), [store_fixture]],
-  ['compact_events', files('stores/test_compact_events.c'), [store_fixture]],
+  ['compact_events', files('stores/test_compact_events.c'), [store_fixture, history]],
   ['commit_feed', files('stores/test_commit_feed.c'), [store_fixture, history, store_uv]],
   ['migrations', files('stores/test_migrations.c'), [store_fixture]],
   ['remembered', files('stores/test_remembered.c'), [store_fixture, core_fixture, runtime]],

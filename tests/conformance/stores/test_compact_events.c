@@ -2,6 +2,7 @@
  * the rows that use them. */
 #include "store_fixture.h"
 
+#include "node/history/removal.h"
 #include "node/store/index/rewind.h"
 #include "node/store/log/rewrite.h"
 #include "node/store/postgres/impl.h"
@@ -491,6 +492,61 @@ static void test_retention_drops_empty_months_without_waiting_for_a_reader(void 
     assert_same_rows(pair);
 }
 
+static const struct gs_history_methods *real_methods;
+static int months_read;
+
+static int count_month(struct gs_history_reader *reader, gs_hlc clock, uint64_t *ret_position) {
+    months_read++;
+    return real_methods->entries_from(reader, clock, ret_position);
+}
+
+/* A bit for each position that the erasure of an aggregate rewrites. Sets `months_read`. */
+static uint64_t find_rewrites(struct pair *pair, int layout, uint32_t aggregate) {
+    const struct test_author *author = &pair->authors[0];
+    const struct gs_erased_state erased = {
+        .type = type_of(aggregate), .id = text(ids[aggregate]), .version = pair->versions[aggregate]};
+    const struct gs_removal removal = gs_removal_sign(&author->keys, &author->cluster, erased.type, erased.id);
+    struct gs_store *store = pair->fixtures[layout]->store;
+    struct gs_history_reader *reader = NULL;
+    struct gs_buffer rewrites = {0};
+    assert_int_equal(store->methods->open_history(store, &reader), 0);
+    struct gs_history_methods methods = *(real_methods = reader->methods);
+    methods.entries_from = count_month;
+    reader->methods = &methods;
+    months_read = 0;
+    assert_int_equal(methods.begin(reader), 0);
+    for (struct gs_removal_walk walk = {0}; !walk.is_done;) {
+        assert_int_equal(gs_removal_walk_step(&walk, reader, &erased, &removal, 1, &rewrites), 0);
+    }
+    methods.close(reader);
+    struct gs_reader list;
+    uint64_t positions = 0;
+    gs_reader_init(&list, rewrites.bytes, rewrites.length);
+    while (list.error == 0 && list.at < list.end) {
+        positions |= UINT64_C(1) << gs_read_uint(&list);
+        (void)gs_read_bin(&list, SIZE_MAX);
+    }
+    gs_buffer_close(&rewrites);
+    return positions;
+}
+
+static void test_an_erasure_reads_a_month_only_if_one_was_dropped(void **state) {
+    struct pair *pair = *state;
+    for (int i = 0; i < 3; i++) {
+        befriend(pair, 0, AGGREGATES);
+        pair->now_ms += 20 * DAY_MS;
+    }
+    retain(pair, "50d");
+    const uint64_t retained = 1U << 17 | 1U << 27;
+    for (int i = 0; i < LAYOUTS; i++) {
+        assert_int_equal(find_rewrites(pair, i, 6), retained);
+        assert_int_equal(months_read, 0);
+        ask(pair, i, "DROP TABLE event_store_2024_01");
+        assert_int_equal(find_rewrites(pair, i, 6), retained);
+        assert_int_equal(months_read, 1);
+    }
+}
+
 /* Converts the plain database, and returns the server's message if that fails. */
 static const char *convert(struct pair *pair) {
     static struct gs_pg_link link;
@@ -551,6 +607,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_labels_of_a_dropped_month_are_removed, setup, teardown),
         cmocka_unit_test_setup_teardown(test_retention_drops_empty_months_without_waiting_for_a_reader, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(test_an_erasure_reads_a_month_only_if_one_was_dropped, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_table_of_events_converts, setup, teardown),
         cmocka_unit_test_setup_teardown(test_packed_events_convert, setup, teardown),
     };
