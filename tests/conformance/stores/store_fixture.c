@@ -6,10 +6,14 @@
 #include <ftw.h>
 #include <libpq-fe.h>
 #include <pthread.h>
+#include <setjmp.h>
 #include <sqlite3.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+
+#include <cmocka.h>
 
 /* The run with the plain layout covers SQLite. */
 __attribute__((constructor)) static void omit_repeated_cases(void) {
