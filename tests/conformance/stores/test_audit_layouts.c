@@ -292,6 +292,7 @@ static void test_same_rows_and_pages(void **state) {
     const uint64_t cuts[] = {time_of(3) + 2000, time_of(24) + 4900, time_of(BATCHES - 3) + 4900, T0 + 9 * DAY};
     for (uint32_t i = 0; i < 4; i++) {
         fill(&plain, &compact, &random, BATCHES - 4 + i, BATCHES - 3 + i);
+        assert_same(&plain, &compact, &random, 0);
         trim(&plain, cuts[i]);
         trim(&compact, cuts[i]);
         assert_same(&plain, &compact, &random, 10);
