@@ -132,7 +132,7 @@ class NewDatabase(Case):
         self.sql("INSERT INTO event_rows SELECT at - n * interval '1 microsecond', n, 0, 0, origin, n, 100 + n % 20, "
                  "aggregate_type, aggregate_id, n, 'type' || n % 100, 'actor' || n % 100, clock, vector, ops "
                  "FROM event_rows, generate_series(1, 20000) n WHERE aggregate_id = 'ada'; ANALYZE event_rows")
-        examples = re.findall(r"\(event_store_by_(\w+)\)\n([^;]+)", QUERIES.read_text(encoding="utf-8"))
+        examples = re.findall(r"\(event_store_by_(\w+)\).*\n([^;]+)", QUERIES.read_text(encoding="utf-8"))
         self.assertEqual(len(examples), 5)
         index_of = {"aggregate": "aggregate_version_at_idx", "actor": "actor_at_idx", "type": "event_type_at_idx",
                     "position": "position_idx"}
