@@ -6,7 +6,8 @@ CREATE TABLE log_segments (
     records bytea NOT NULL,          -- node/store/log/SEGMENTS.md
     lists bytea NOT NULL             -- the version lists, in the same format
 );
-ALTER TABLE log_segments ALTER records SET STORAGE EXTERNAL, ALTER lists SET STORAGE EXTERNAL;
+ALTER TABLE log_segments ALTER records SET STORAGE EXTERNAL, ALTER lists SET STORAGE EXTERNAL,
+    ALTER records SET STATISTICS 0, ALTER lists SET STATISTICS 0;
 
 -- The records of one origin in one segment.
 CREATE TABLE log_segment_origins (
@@ -20,8 +21,9 @@ CREATE TABLE log_segment_origins (
 CREATE INDEX log_segment_origins_by_segment ON log_segment_origins (segment, first_position);
 
 -- These tables are now queues. Shortening their files would lock out commits, and new rows soon need the space again.
-ALTER TABLE delta_log SET (vacuum_truncate = false);
-ALTER TABLE event_versions SET (vacuum_truncate = false);
+-- The server analyzes a queue every minute, and no query filters by the encoded columns.
+ALTER TABLE delta_log SET (vacuum_truncate = false), ALTER checksum SET STATISTICS 0, ALTER record SET STATISTICS 0;
+ALTER TABLE event_versions SET (vacuum_truncate = false), ALTER list SET STATISTICS 0;
 
 -- Every transaction that changes a segment, or changes or deletes a row of delta_log, begins with this.
 CREATE FUNCTION lock_segments(own_epoch bigint) RETURNS void LANGUAGE plpgsql AS $$

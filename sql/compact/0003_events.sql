@@ -50,6 +50,7 @@ CREATE TABLE event_shapes (
     data text,
     metadata text
 );
+ALTER TABLE event_shapes ALTER ops SET STATISTICS 0, ALTER data SET STATISTICS 0, ALTER metadata SET STATISTICS 0;
 CREATE INDEX ON event_shapes (event_type);
 CREATE INDEX ON event_shapes (month);
 
@@ -59,7 +60,9 @@ CREATE TABLE event_data (
     numbers bytea,                   -- the templates' numeric arguments; NULL if the row is stored whole
     texts text                       -- their other arguments, or else the JSON of ops, data and metadata
 ) PARTITION BY RANGE (at);
-ALTER TABLE event_data ALTER head SET STORAGE MAIN, REPLICA IDENTITY FULL;
+-- The planner needs only the statistics of the indexes. Those of the columns would keep copies of players' values.
+ALTER TABLE event_data ALTER head SET STORAGE MAIN, REPLICA IDENTITY FULL,
+    ALTER head SET STATISTICS 0, ALTER numbers SET STATISTICS 0, ALTER texts SET STATISTICS 0;
 
 CREATE FUNCTION event_field(head bytea, n integer) RETURNS text LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
 SELECT split_part(encode(head, 'hex'), 'a', n)
@@ -194,7 +197,8 @@ DECLARE
 BEGIN
     IF to_regclass(part) IS NULL THEN
         PERFORM release_dropped_labels(NULL); -- a late event may bring back a dropped month
-        EXECUTE format('CREATE TABLE %1$I (LIKE event_data INCLUDING ALL); ALTER TABLE %1$I REPLICA IDENTITY FULL; '
+        EXECUTE format('CREATE TABLE %1$I (LIKE event_data INCLUDING ALL); ALTER TABLE %1$I REPLICA IDENTITY FULL, '
+            'ALTER head SET STATISTICS 0, ALTER numbers SET STATISTICS 0, ALTER texts SET STATISTICS 0; '
             'ALTER TABLE event_data ATTACH PARTITION %1$I FOR VALUES FROM (%2$L) TO (%3$L)',
             part, month, month + interval '1 month');
     END IF;

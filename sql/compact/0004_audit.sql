@@ -81,6 +81,9 @@ CREATE TABLE audit_counts (
 ) WITH (toast_tuple_target = 8160);
 CREATE INDEX audit_counts_by_minute ON audit_counts (minute);
 ALTER TABLE audit_counts REPLICA IDENTITY FULL; -- so that a publication does not forbid deletions
+-- The server analyzes this table every minute. Counting the elements of its arrays would take as long as a fold.
+ALTER TABLE audit_counts ALTER additions SET STATISTICS 0, ALTER repeats SET STATISTICS 0,
+    ALTER addresses SET STATISTICS 0;
 
 CREATE FUNCTION audit_subject(number bigint, links bigint) RETURNS bigint LANGUAGE sql IMMUTABLE PARALLEL SAFE AS
 'SELECT number - (links >> 37)';

@@ -446,6 +446,9 @@ static void test_a_template_has_no_values_and_is_erased_with_its_last_row(void *
     befriend(pair, 5, AGGREGATES);
     assert_true(is_stored(pair, "event_shapes", "lovelace"));
     assert_false(is_stored(pair, "event_shapes", "secret|31337|true"));
+    ask(pair, COMPACT, "ANALYZE event_data, event_shapes");
+    assert_true(is_stored(pair, "pg_stats", "event_store_2024_01"));
+    assert_false(is_stored(pair, "pg_stats", "lovelace|secret"));
     for (uint32_t i = 5; i < AGGREGATES; i++) {
         erase(pair, i);
         assert_same_rows(pair);
