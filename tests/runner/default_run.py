@@ -30,10 +30,16 @@ CLUSTER_TESTS = {"openapi_patterns", "expected_failures"}.union(*FEATURES.values
 # The conventions that need no linter.
 CONVENTIONS = {"arrows", "layers", "cycles", "crdt_example", "reference", "version", "manual_links", "operations",
                "mutants_fit", "selection", "upgrading", "boundary"}
-# The other suites run whole, except for the tests that depend on speed, and the longest exhaustive searches.
-OMITTED = {"json", "wake", "postgres_server", "exhaustive_list", "exhaustive_set_aw", "exhaustive_set_rw"}
+# The other suites run whole, except for the tests that depend on speed, and the longest exhaustive searches and
+# comparisons of the layouts.
+OMITTED = {"json", "wake", "postgres_server", "exhaustive_list", "exhaustive_set_aw", "exhaustive_set_rw",
+           "audit_layouts", "compact_events"}
+# Of the store tests that run again in the compact layout, the default run has only these.
+COMPACT = {"store_conformance_compact", "store_rewrite_compact"}
 
 
 def includes(suite: str, name: str) -> bool:
     listed = {"integration": CLUSTER_TESTS, "tidy": CONVENTIONS}
+    if suite == "conformance" and name.endswith("_compact"):
+        return name in COMPACT
     return name in listed[suite] if suite in listed else name not in OMITTED

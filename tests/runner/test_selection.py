@@ -48,7 +48,8 @@ class Default(unittest.TestCase):
             self.assertTrue([name for name in tests if not name.startswith("page_")], feature)
 
     def test_every_listed_test_exists(self):
-        self.assertEqual((default_run.CLUSTER_TESTS | default_run.CONVENTIONS) - names(chosen("default")), set())
+        listed = default_run.CLUSTER_TESTS | default_run.CONVENTIONS | default_run.COMPACT
+        self.assertEqual(listed - names(chosen("default")), set())
         self.assertEqual(default_run.OMITTED.union(*QUICK.values()) - names(TESTS), set())
 
     def test_the_recorded_times_fit_the_budget(self):
