@@ -19,6 +19,7 @@ struct opened {
 
 struct gs_pg_opened_segment {
     struct opened records, lists;
+    bool all_lists_count; /* in the reader's snapshot, at whose end the link forgets the segment */
 };
 
 struct query {
@@ -342,6 +343,13 @@ static int answer_lacking(struct query *query, const struct gs_pg_parameters *gi
 }
 
 static int answer_versions(struct query *query, const struct gs_pg_parameters *given) {
+    const struct gs_pg_opened_segment *opened = query->link->opened;
+    const struct gs_log_row *known = opened != NULL && opened->all_lists_count
+                                         ? gs_segment_find(&opened->lists.segment, number_at(given->values[0]))
+                                         : NULL;
+    if (known != NULL) {
+        return set_bytes(query->result, 0, 0, known->record.bytes, known->record.length) ? 0 : GS_ENOMEM;
+    }
     PGresult *found = NULL;
     int error = gs_pg_link_run(query->link, "versions", given, &found);
     if (error == 0 && PQntuples(found) > 0) {
@@ -349,6 +357,9 @@ static int answer_versions(struct query *query, const struct gs_pg_parameters *g
         const struct gs_log_row loose = {.record = gs_pg_segment_value(found, 0, 0)};
         const struct gs_segment *lists = NULL;
         error = last > 0 ? open_value(query->link, true, loose.record, last, last, &lists) : 0;
+        if (lists != NULL) {
+            query->link->opened->all_lists_count = error == 0 && gs_pg_number(found, 0, 2) == 1;
+        }
         const struct gs_log_row *row = error != 0 ? NULL
                                        : last > 0 ? gs_segment_find(lists, number_at(given->values[0]))
                                                   : &loose;

@@ -20,9 +20,12 @@ const struct gs_pg_statement gs_pg_compact_log_statements[] = {
      "first_position, 0, NULL, records FROM " SEGMENT_AT
      " AND NOT EXISTS (SELECT FROM delta_log WHERE position = $1::bigint)",
      GS_PG_WRITER | GS_PG_READER},
-    /* A rebuild writes rows again, so a segment's lists count only where the projection has passed without one. */
+    /* A rebuild writes rows again, so a segment's lists count only where the projection has passed without one. The
+     * third column is 1 if all of them count. */
     {"versions",
-     "SELECT list, 0::bigint FROM event_versions WHERE position = $1::bigint UNION ALL SELECT lists, last_position "
+     "SELECT list, 0::bigint, 0::bigint FROM event_versions WHERE position = $1::bigint UNION ALL SELECT lists, "
+     "last_position, (last_position <= (SELECT position FROM projection) AND (SELECT position FROM event_versions "
+     "WHERE position BETWEEN first_position AND last_position ORDER BY position LIMIT 1) IS NULL)::int::bigint "
      "FROM " SEGMENT_AT " AND $1::bigint <= (SELECT position FROM projection) AND "
      "NOT EXISTS (SELECT FROM event_versions WHERE position = $1::bigint)",
      GS_PG_READER},
