@@ -4,7 +4,8 @@ CREATE TABLE log_segments (
     first_position bigint NOT NULL,  -- the ranges of segments do not overlap
     last_position bigint PRIMARY KEY,
     records bytea NOT NULL,          -- node/store/log/SEGMENTS.md
-    lists bytea NOT NULL             -- the version lists, in the same format
+    lists bytea NOT NULL,            -- the version lists, in the same format
+    origins_hash bytea               -- hash_origins
 );
 ALTER TABLE log_segments ALTER records SET STORAGE EXTERNAL, ALTER lists SET STORAGE EXTERNAL,
     ALTER records SET STATISTICS 0, ALTER lists SET STATISTICS 0;
@@ -19,6 +20,11 @@ CREATE TABLE log_segment_origins (
     PRIMARY KEY (origin, last_seq)
 );
 CREATE INDEX log_segment_origins_by_segment ON log_segment_origins (segment, first_position);
+
+CREATE FUNCTION hash_origins(last bigint) RETURNS bytea LANGUAGE plpgsql STABLE SET enable_seqscan = off AS $$
+BEGIN
+    RETURN (SELECT sha256(string_agg(record_send(o), '' ORDER BY origin)) FROM log_segment_origins o WHERE segment = last);
+END $$;
 
 -- These tables are now queues. Shortening their files would lock out commits, and new rows soon need the space again.
 -- The server analyzes a queue every minute, and no query filters by the encoded columns.
@@ -39,7 +45,7 @@ END $$;
 CREATE FUNCTION segment_after(after bigint) RETURNS SETOF log_segments LANGUAGE sql STABLE AS $$
     SELECT * FROM (
         (SELECT * FROM log_segments WHERE last_position > after ORDER BY last_position LIMIT 1) UNION ALL
-        (SELECT first_position, segment, '', '' FROM log_segment_origins WHERE segment > after
+        (SELECT first_position, segment, '', '', NULL FROM log_segment_origins WHERE segment > after
          ORDER BY segment, first_position LIMIT 1)) AS found
     ORDER BY last_position, first_position, octet_length(records) DESC LIMIT 1
 $$;
@@ -125,8 +131,22 @@ BEGIN
     IF sha256(records) <> digest THEN
         RAISE 'a log segment was damaged on its way to the server';
     END IF;
-    INSERT INTO log_segments VALUES (first, last, records, lists);
     INSERT INTO log_segment_origins SELECT last, * FROM unnest(firsts, last_seqs, origins, outlines);
+    INSERT INTO log_segments VALUES (first, last, records, lists, hash_origins(last));
+END $$;
+
+-- Replaces the rows of a segment's origins if they are damaged, unless its records no longer have this digest.
+CREATE FUNCTION repair_origins(last bigint, digest bytea, origins bytea[], firsts bigint[], last_seqs bigint[],
+                               outlines bytea[]) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM FROM log_segments
+    WHERE last_position = last AND sha256(records) = digest AND (origins_hash = hash_origins(last)) IS NOT TRUE;
+    IF FOUND THEN
+        DELETE FROM log_segment_origins WHERE segment = last;
+        DELETE FROM log_segment_origins WHERE (origin, last_seq) IN (SELECT * FROM unnest(origins, last_seqs));
+        INSERT INTO log_segment_origins SELECT last, * FROM unnest(firsts, last_seqs, origins, outlines);
+        UPDATE log_segments SET origins_hash = hash_origins(last) WHERE last_position = last;
+    END IF;
 END $$;
 
 -- Fails unless the rows of a range still have the checksums with which they were read.

@@ -126,10 +126,13 @@ class SealedLog(unittest.TestCase):
         shutil.copytree(data, data.with_name("intact"))
         first, last = self.sql("SELECT first_position, last_position FROM log_segments ORDER BY 1")[1]
         remove = f"DELETE FROM log_segments WHERE last_position = {last}"
+        remove_origins = f"DELETE FROM log_segment_origins WHERE segment = {last}"
+        origins = self.sql("SELECT * FROM log_segment_origins ORDER BY 1")
         salvage = ("--data-dir", data, "--trust", self.cluster.trust_file)
         for damage, finding in ((flip("records"), "its checksum does not match"),
                                 (remove, "its checksum does not match"),
-                                (f"{remove}; DELETE FROM log_segment_origins WHERE segment = {last}", "it is missing"),
+                                (f"{remove}; {remove_origins}", "it is missing"),
+                                (remove_origins, "the index does not contain it"),  # peers could not fetch the records
                                 (flip("lists"), "the index does not contain it")):
             with self.subTest(damage):
                 shutil.rmtree(data)
@@ -143,6 +146,9 @@ class SealedLog(unittest.TestCase):
                     self.assertIn("nothing to do", self.command(*command))
                     self.verify("--repair")
                     self.check_continues(self.latest)
+                    self.command("compact", "--yes")  # moves the rebuilt lists into the segments
+                    self.verify()
+                    self.assertEqual(self.sql("SELECT * FROM log_segment_origins ORDER BY 1")[:ROUNDS], origins)
                 else:
                     self.assertIn(f"the first is record {first}.", self.command(*command, status=1))
                     self.command(*command, "--yes")

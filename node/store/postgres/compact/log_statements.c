@@ -21,13 +21,14 @@ const struct gs_pg_statement gs_pg_compact_log_statements[] = {
      " AND NOT EXISTS (SELECT FROM delta_log WHERE position = $1::bigint)",
      GS_PG_WRITER | GS_PG_READER},
     /* A rebuild writes rows again, so a segment's lists count only where the projection has passed without one. The
-     * third column is 1 if all of them count. */
+     * third column is 1 if all of them count. Damaged origins hide the lists, because a rebuild repairs both. */
     {"versions",
      "SELECT list, 0::bigint, 0::bigint FROM event_versions WHERE position = $1::bigint UNION ALL SELECT lists, "
      "last_position, (last_position <= (SELECT position FROM projection) AND (SELECT position FROM event_versions "
      "WHERE position BETWEEN first_position AND last_position ORDER BY position LIMIT 1) IS NULL)::int::bigint "
      "FROM " SEGMENT_AT " AND $1::bigint <= (SELECT position FROM projection) AND "
-     "NOT EXISTS (SELECT FROM event_versions WHERE position = $1::bigint)",
+     "origins_hash = hash_origins(last_position) AND NOT EXISTS (SELECT FROM event_versions WHERE position = "
+     "$1::bigint)",
      GS_PG_READER},
     /* No record before this position is lacking, and the page that begins there has one that is. */
     {"first_lacking",
@@ -97,6 +98,7 @@ const struct gs_pg_statement gs_pg_compact_log_statements[] = {
      "(SELECT max(position) FROM delta_log) || ARRAY (SELECT (SELECT position FROM delta_log WHERE origin = own.origin "
      "ORDER BY last_seq DESC LIMIT 1) FROM own))",
      GS_PG_PROJECTOR},
+    {"repair_origins", "SELECT repair_origins($1, $2, $3, $4, $5, $6)", GS_PG_PROJECTOR},
     /* Does nothing if the lists are no longer $4. */
     {"replace_lists",
      "WITH segment AS (UPDATE log_segments SET lists = $3::bytea WHERE last_position = $2::bigint AND lists = "

@@ -15,7 +15,8 @@
 enum { ORIGINS, FIRSTS, LAST_SEQS, OUTLINES, ARRAYS };
 enum { VACUUM_ROWS = 256, VACUUM_PAUSE_MS = 10000, VACUUM_PAUSE_FACTOR = 100 };
 
-static uint32_t add_origins(struct gs_pg_new_segment *made, const struct gs_segment *records) {
+/* Appends the arrays that describe the rows of log_segment_origins to the parameters. */
+static int add_origins(struct gs_pg_new_segment *made, const struct gs_segment *records) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < records->count; i++) {
         const struct gs_log_row *first = &records->rows[i];
@@ -39,7 +40,12 @@ static uint32_t add_origins(struct gs_pg_new_segment *made, const struct gs_segm
         gs_buffer_close(&outline);
         count++;
     }
-    return count;
+    int error = 0;
+    for (int i = 0; error == 0 && i < ARRAYS; i++) {
+        const uint32_t type = i == ORIGINS || i == OUTLINES ? GS_PG_OID_BYTEA : GS_PG_OID_INT8;
+        error = gs_pg_add_array(&made->parameters, &made->arrays[i], count, type);
+    }
+    return error;
 }
 
 int gs_pg_new_segment_make(struct gs_pg_new_segment *made, uint64_t first, uint64_t last,
@@ -55,12 +61,7 @@ int gs_pg_new_segment_make(struct gs_pg_new_segment *made, uint64_t first, uint6
     gs_pg_add_bytes(&made->parameters, made->records.bytes, made->records.length);
     gs_pg_add_bytes(&made->parameters, made->lists.bytes, made->lists.length);
     gs_pg_add_bytes(&made->parameters, made->digest, sizeof made->digest);
-    const uint32_t count = add_origins(made, records);
-    for (int i = 0; error == 0 && i < ARRAYS; i++) {
-        const uint32_t type = i == ORIGINS || i == OUTLINES ? GS_PG_OID_BYTEA : GS_PG_OID_INT8;
-        error = gs_pg_add_array(&made->parameters, &made->arrays[i], count, type);
-    }
-    return error;
+    return add_origins(made, records);
 }
 
 void gs_pg_new_segment_close(struct gs_pg_new_segment *made) {
@@ -171,8 +172,19 @@ static int add_segment(struct work *work) {
     return error != 0 ? error : commit(work, names, parameters, 3);
 }
 
+/* Makes the parameters of "repair_origins". GS_ECORRUPT if the records are damaged. */
+static int derive_origins(struct work *work) {
+    const struct gs_pg_stored_segment *stored = &work->stored;
+    crypto_hash_sha256(work->made.digest, stored->records.bytes, stored->records.length);
+    gs_pg_add_number(&work->made.parameters, stored->last);
+    gs_pg_add_bytes(&work->made.parameters, work->made.digest, sizeof work->made.digest);
+    const int error = gs_segment_decode_records(stored->records, stored->last, stored->last, &work->records);
+    return error != 0 ? error : add_origins(&work->made, &work->records);
+}
+
 /* After a rebuild of the history tables, the new lists replace those of a stored segment. */
 static int renew_lists(struct work *work) {
+    static const char *const names[] = {"replace_lists", "repair_origins"};
     struct gs_pg_parameters replace = {.count = 0};
     int error = gs_pg_segment_after(work->link, work->range[1] - 1, &work->stored);
     if (error != 0 || work->stored.last != work->range[1]) {
@@ -183,8 +195,12 @@ static int renew_lists(struct work *work) {
     error = error != 0 ? error : gs_segment_encode_lists(&work->lists, work->stored.last, &work->made.lists);
     gs_pg_add_bytes(add_range(&replace, work), work->made.lists.bytes, work->made.lists.length);
     gs_pg_add_bytes(&replace, work->stored.lists.bytes, work->stored.lists.length);
-    return error != 0 ? error
-                      : commit(work, &(const char *){"replace_lists"}, &(const struct gs_pg_parameters *){&replace}, 1);
+    if (error != 0) {
+        return error;
+    }
+    error = derive_origins(work);
+    const struct gs_pg_parameters *const parameters[] = {&replace, &work->made.parameters};
+    return error != 0 && error != GS_ECORRUPT ? error : commit(work, names, parameters, error == 0 ? 2 : 1);
 }
 
 /* Autovacuum comes once a minute at best, and an index reuses a page only after a further visit. The limit keeps the
