@@ -30,6 +30,12 @@ END $$;
 -- The server analyzes a queue every minute, and no query filters by the encoded columns.
 ALTER TABLE delta_log SET (vacuum_truncate = false), ALTER checksum SET STATISTICS 0, ALTER record SET STATISTICS 0;
 ALTER TABLE event_versions SET (vacuum_truncate = false), ALTER list SET STATISTICS 0;
+-- A compressed record stays in its row if it fits, because the pieces of a TOAST value would be written and deleted.
+DO $$ BEGIN
+    IF (SELECT attstorage = 'x' FROM pg_attribute WHERE attrelid = 'delta_log'::regclass AND attname = 'record') THEN
+        ALTER TABLE delta_log ALTER record SET STORAGE MAIN;
+    END IF;
+END $$;
 
 -- Every transaction that changes a segment, or changes or deletes a row of delta_log, begins with this.
 CREATE FUNCTION lock_segments(own_epoch bigint) RETURNS void LANGUAGE plpgsql AS $$
