@@ -26,7 +26,11 @@ int gs_pg_projector_connect(struct gs_pg_projector *projector, const char *url) 
         error = gs_pg_link_command(link, "SET enable_hashjoin = off; SET enable_mergejoin = off; "
                                          "SET enable_seqscan = off; SET jit = off");
     }
-    return error == 0 ? gs_pg_prepare(link, GS_PG_PROJECTOR) : error;
+    error = error != 0 ? error : gs_pg_prepare(link, GS_PG_PROJECTOR);
+    if (error != 0) {
+        gs_pg_link_close(link); /* after a lock timeout, the session would lack its statements for good */
+    }
+    return error;
 }
 
 int gs_pg_query_number(struct gs_pg_link *link, const char *name, uint64_t *ret_number) {

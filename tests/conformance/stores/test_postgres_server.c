@@ -289,6 +289,31 @@ static void test_idle_lock_expires_only_after_recovery(void **state) {
     }
 }
 
+static void test_a_stricter_isolation_level_is_not_inherited(void **state) {
+    struct store_fixture *fixture = *state;
+    sql(fixture, "DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET default_transaction_isolation = serializable', "
+                 "current_database()); END $$");
+    store_fixture_close(fixture);
+    store_fixture_open(fixture);
+    expect_answer(&gs_postgres_of(fixture->store)->link, "SHOW transaction_isolation", "read committed");
+}
+
+/* A lock timeout has the same effect as the missing table. */
+static void test_the_projector_recovers_from_a_failed_preparation(void **state) {
+    struct store_fixture *fixture = *state;
+    struct gs_store *store = fixture->store;
+    struct test_author author;
+    bool more = false;
+    test_author_init(&author, 1);
+    store_fixture_append(fixture, &author, 2, 0);
+    gs_pg_link_close(&gs_postgres_of(store)->projector.link);
+    sql(fixture, "ALTER TABLE global_state.aggregates RENAME TO absent");
+    assert_int_equal(store->methods->project(store, 100, &more), GS_ESTORE);
+    sql(fixture, "ALTER TABLE global_state.absent RENAME TO aggregates");
+    assert_int_equal(store->methods->project(store, 100, &more), 0);
+    assert_int_equal(store_fixture_sql(fixture, "SELECT position FROM projection"), 1);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_settings_that_lose_writes, setup, teardown),
@@ -303,6 +328,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_log_is_shortened_during_a_dump, setup, teardown),
         cmocka_unit_test_setup_teardown(test_large_checkpoint_is_discarded, setup, teardown),
         cmocka_unit_test_setup_teardown(test_idle_lock_expires_only_after_recovery, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_stricter_isolation_level_is_not_inherited, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_the_projector_recovers_from_a_failed_preparation, setup, teardown),
         cmocka_unit_test(test_nobody_there),
         cmocka_unit_test(test_shown_url),
     };
