@@ -88,7 +88,8 @@ CREATE FUNCTION segment_is_due(is_full boolean, stored_at timestamptz) RETURNS b
 $$;
 
 -- The first work after a position: a range of rows for a new segment, or a stored segment whose version lists have
--- been written again. A segment is full at 64 KB, or where the next one begins. Returns no row if nothing is due.
+-- been written again. A segment is full at 64 KB, after 1,024 positions, of which retention may have emptied any, or
+-- where the next one begins. Returns no row if nothing is due.
 CREATE FUNCTION next_segment(after bigint, takes_all boolean)
 RETURNS TABLE (first bigint, last bigint, is_stored boolean) LANGUAGE plpgsql STABLE SET enable_bitmapscan = off AS $$
 DECLARE
@@ -96,7 +97,7 @@ DECLARE
     list bigint := (SELECT min(position) FROM event_versions WHERE position > after);
     following bigint;
     bytes bigint := 0;
-    is_full boolean := false;
+    is_full boolean;
     newest record;
 BEGIN
     SELECT position INTO first FROM delta_log WHERE position > after AND position <= up_to AND position < coalesce(
@@ -119,11 +120,11 @@ BEGIN
                       WHERE position BETWEEN first AND least(up_to, following - 1, first + 1023) ORDER BY position LOOP
             last := newest.position;
             bytes := bytes + newest.length;
-            is_full := bytes >= 65536 OR last = first + 1023;
-            EXIT WHEN is_full;
+            EXIT WHEN bytes >= 65536;
         END LOOP;
+        is_full := bytes >= 65536 OR up_to >= first + 1023 OR following IS NOT NULL;
         is_stored := false;
-        IF last IS NOT NULL AND (takes_all OR segment_is_due(is_full OR following IS NOT NULL, newest.stored_at)) THEN
+        IF last IS NOT NULL AND (takes_all OR segment_is_due(is_full, newest.stored_at)) THEN
             RETURN NEXT;
         END IF;
     END IF;

@@ -164,6 +164,46 @@ static void test_only_old_indexed_records_that_fill_a_segment_are_due(void **sta
     assert_whole();
 }
 
+static void test_a_gap_in_the_log_does_not_stop_segments(void **state) {
+    (void)state;
+    append(SEGMENT_RECORDS, DATA);
+    project();
+    (void)sql("UPDATE delta_log SET stored_at = now() - interval '1 day'");
+    (void)sql("UPDATE projection SET position = 1023"); /* as if retention had removed the later records */
+    assert_int_equal(write_due(), 0);
+    (void)sql("UPDATE projection SET position = 1024");
+    assert_int_equal(write_due(), 1);
+}
+
+static long count_index_entries_read(struct gs_pg_link *link) {
+    PGresult *result = NULL;
+    assert_int_equal(
+        gs_pg_link_query(link, "SELECT pg_stat_get_xact_tuples_returned('delta_log_by_origin'::regclass)", &result), 0);
+    const long count = strtol(PQgetvalue(result, 0, 0), NULL, 10);
+    PQclear(result);
+    return count;
+}
+
+static void test_a_lookup_skips_the_rows_that_a_snapshot_keeps(void **state) {
+    struct gs_pg_link *writer = &gs_postgres_of(store)->link;
+    struct gs_pg_link analyst = {0};
+    struct gs_buffer found = {0};
+    (void)state;
+    assert_int_equal(gs_pg_link_open(&analyst, fixture->url, "analyst"), 0);
+    assert_int_equal(gs_pg_link_command(&analyst, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT"), 0);
+    for (int i = 0; i < 6; i++) {
+        append(SEGMENT_RECORDS, DATA);
+        project();
+        store_fixture_write_segments(store);
+    }
+    assert_int_equal(gs_pg_link_command(writer, "BEGIN; SET LOCAL enable_seqscan = off"), 0);
+    const long before = count_index_entries_read(writer);
+    assert_int_equal(store->methods->read_event(store, &fixture->log.records[0].origin, 1, &found), 0);
+    assert_in_range(count_index_entries_read(writer) - before, 1, SEGMENT_RECORDS);
+    gs_pg_link_close(&analyst);
+    gs_buffer_close(&found);
+}
+
 static int strip(void *context, struct gs_slice record, struct gs_buffer *out) {
     static const bool events[] = {true, true};
     (void)context;
@@ -416,6 +456,8 @@ static void test_a_copy_that_is_set_aside_is_complete_and_erasable(void **state)
 int main(void) {
     const struct CMUnitTest tests[] = {
         WITH_ROWS(test_only_old_indexed_records_that_fill_a_segment_are_due),
+        WITH_ROWS(test_a_gap_in_the_log_does_not_stop_segments),
+        WITH_ROWS(test_a_lookup_skips_the_rows_that_a_snapshot_keeps),
         WITH_ROWS(test_an_erasure_during_the_encoding_is_not_undone),
         WITH_SEGMENTS(test_an_erasure_changes_both_copies_of_a_newest_record),
         WITH_ROWS(test_only_the_holder_of_the_lease_writes_segments),

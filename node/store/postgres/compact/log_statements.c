@@ -30,11 +30,14 @@ const struct gs_pg_statement gs_pg_compact_log_statements[] = {
      "origins_hash = hash_origins(last_position) AND NOT EXISTS (SELECT FROM event_versions WHERE position = "
      "$1::bigint)",
      GS_PG_READER},
-    /* No record before this position is lacking, and the page that begins there has one that is. */
+    /* No record before this position is lacking, and the page that begins there has one that is. The scan of the rows
+     * ends with the next segment, because an open snapshot keeps all deleted rows in the index. */
     {"first_lacking",
-     "SELECT coalesce(min(least((SELECT position FROM delta_log WHERE origin = had.origin AND last_seq > had.seq ORDER "
-     "BY last_seq LIMIT 1), (SELECT first_position FROM log_segment_origins WHERE origin = had.origin AND last_seq > "
-     "had.seq ORDER BY last_seq LIMIT 1))), 0) FROM unnest($1::bytea[], $2::bigint[]) AS had(origin, seq)",
+     "SELECT coalesce(min(least(sealed.first_position, (SELECT position FROM delta_log WHERE origin = had.origin AND "
+     "last_seq > had.seq AND last_seq <= coalesce(sealed.last_seq, 9223372036854775807) ORDER BY last_seq LIMIT 1))), "
+     "0) FROM unnest($1::bytea[], $2::bigint[]) AS had(origin, seq) LEFT JOIN LATERAL (SELECT first_position, last_seq "
+     "FROM log_segment_origins WHERE origin = had.origin AND last_seq > had.seq ORDER BY last_seq LIMIT 1) AS sealed "
+     "ON true",
      GS_PG_WRITER | GS_PG_READER},
     {"outlines", "SELECT origin, outline FROM log_segment_origins WHERE segment = $1::bigint", ALL_ROLES},
     {"projected", "SELECT position FROM projection", GS_PG_WRITER | GS_PG_PROJECTOR},
