@@ -12,3 +12,19 @@ BEGIN
             MESSAGE = 'the compact layout cannot publish the log; drop or change these publications: ' || names;
     END IF;
 END $$;
+
+-- Default privileges apply to every new relation. This revokes those that the grantee lacks on `source`, whose data the
+-- relations hold.
+CREATE FUNCTION limit_privileges(source regclass, VARIADIC targets regclass[]) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+    command text;
+BEGIN
+    FOR command IN SELECT format('REVOKE %s ON %s FROM %s', privilege_type, oid::regclass,
+            CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END)
+        FROM pg_class, aclexplode(relacl) WHERE oid = ANY (targets) AND grantee <> relowner
+            AND (grantee, privilege_type) NOT IN (
+                SELECT had.grantee, had.privilege_type FROM pg_class c, aclexplode(c.relacl) AS had WHERE c.oid = source)
+    LOOP
+        EXECUTE command;
+    END LOOP;
+END $$;

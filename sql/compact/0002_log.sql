@@ -20,6 +20,7 @@ CREATE TABLE log_segment_origins (
     PRIMARY KEY (origin, last_seq)
 );
 CREATE INDEX log_segment_origins_by_segment ON log_segment_origins (segment, first_position);
+SELECT limit_privileges('delta_log', 'log_segments', 'log_segment_origins');
 
 CREATE FUNCTION hash_origins(last bigint) RETURNS bytea LANGUAGE plpgsql STABLE SET enable_seqscan = off AS $$
 BEGIN

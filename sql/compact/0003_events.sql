@@ -104,6 +104,8 @@ DO $$
 DECLARE
     name text;
 BEGIN
+    PERFORM limit_privileges('event_store', 'compact_events', 'event_actors', 'event_shapes', 'event_data',
+        'event_heads'), limit_privileges('event_rows', 'compact_event_rows');
     PERFORM copy_privileges('event_store', 'compact_events'), copy_privileges('event_rows', 'compact_event_rows');
     FOREACH name IN ARRAY ARRAY['event_actors', 'event_shapes', 'event_data', 'event_heads'] LOOP
         EXECUTE format('ALTER TABLE %I OWNER TO %s', name,
@@ -201,6 +203,7 @@ BEGIN
             'ALTER head SET STATISTICS 0, ALTER numbers SET STATISTICS 0, ALTER texts SET STATISTICS 0; '
             'ALTER TABLE event_data ATTACH PARTITION %1$I FOR VALUES FROM (%2$L) TO (%3$L)',
             part, month, month + interval '1 month');
+        PERFORM limit_privileges('event_store', part::regclass);
     END IF;
 END $$;
 DROP FUNCTION set_event_identity;

@@ -139,6 +139,8 @@ SELECT number, time, last, kind, subject, address, action, target, status, code,
 FROM audit_rows
 UNION ALL
 SELECT number, time, last, kind, subject, address, action, '', status, code, '', count, minute FROM audit_open_sums;
+SELECT limit_privileges('audit_log_plain', 'audit_log', 'audit_rows', 'audit_open_sums', 'audit_names', 'audit_forms',
+    'audit_entries', 'audit_counts');
 SELECT copy_privileges('audit_log_plain', 'audit_log');
 
 DO $$ BEGIN IF NOT EXISTS (SELECT FROM audit_log_plain) THEN DROP TABLE audit_log_plain; END IF; END $$;
@@ -181,6 +183,7 @@ BEGIN
                 ALTER TABLE audit_entries ATTACH PARTITION %1$s FOR VALUES FROM (%2$L) TO (%3$L)',
                 part, day, day + interval '24 hours');
             PERFORM brin_desummarize_range((part || '_by_place')::regclass, 0);
+            PERFORM limit_privileges('audit_log', part::regclass);
         END IF;
         -- Only full ranges are summarized, because each insertion would rewrite the summary. From version 16 on, a
         -- table can end with 64 unused pages.

@@ -2,6 +2,7 @@
 
 #include "node/store/migration.h"
 
+#include <stdio.h>
 #include <string.h>
 
 int gs_pg_layout_read(struct gs_pg_link *link) {
@@ -40,6 +41,25 @@ int gs_pg_prepare(struct gs_pg_link *link, unsigned role) {
             error = is_used ? gs_pg_link_prepare(link, each->name, each->sql) : 0;
         }
     }
+    return error;
+}
+
+/* The node's role has created the log, or at least the function in a later migration. */
+int gs_pg_layout_check_role(struct gs_pg_link *link) {
+    PGresult *result = NULL;
+    int error = gs_pg_link_query(
+        link,
+        "SELECT relowner::regrole FROM pg_class WHERE oid = 'delta_log'::regclass AND NOT pg_has_role(relowner, "
+        "current_user, 'USAGE') AND NOT EXISTS (SELECT FROM pg_proc WHERE oid = to_regprocedure('layout()') "
+        "AND pg_get_userbyid(proowner) = current_user)",
+        &result);
+    if (error == 0 && PQntuples(result) > 0) {
+        (void)snprintf(link->trouble, sizeof link->trouble,
+                       "the node could not use the tables that this role would create; connect as the role %s",
+                       PQgetvalue(result, 0, 0));
+        error = GS_EINVAL;
+    }
+    PQclear(result);
     return error;
 }
 

@@ -24,6 +24,9 @@ int gs_pg_layout_read(struct gs_pg_link *link);
 /* Reads the layout, and prepares its statements for `role`. Errors as gs_pg_link_command. */
 int gs_pg_prepare(struct gs_pg_link *link, unsigned role);
 
+/* GS_EINVAL if the owner of the tables would have no access to new ones. Other errors as gs_pg_link_command. */
+int gs_pg_layout_check_role(struct gs_pg_link *link);
+
 /* Turns the newest plain schema into the compact one, in the open transaction. Errors as gs_pg_link_command. */
 int gs_pg_layout_make_compact(struct gs_pg_link *link);
 

@@ -87,6 +87,9 @@ static int prepare_writer(struct gs_postgres *postgres, bool *ret_pending) {
         error = postgres->purpose == GS_PG_TO_RESTORE ? gs_pg_begin_restore(postgres)
                                                       : gs_pg_check_finished(&postgres->link);
     }
+    if (error == 0 && postgres->purpose == GS_PG_TO_CONVERT) {
+        error = gs_pg_layout_check_role(&postgres->link);
+    }
     if (error == 0) {
         error = gs_pg_migrate(&postgres->link);
         postgres->is_migration_blocked = error == GS_ESTORE && postgres->link.conn != NULL;

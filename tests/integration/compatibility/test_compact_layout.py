@@ -139,6 +139,24 @@ class OneRegion(Case):
                 self.assert_rejected(done, 1, name)
         self.assertEqual(self.contents(), before)
 
+    def test_the_conversion_takes_no_access_from_the_node_and_gives_none_to_an_analyst(self):
+        def readable():
+            return {name for name, in self.sql(
+                "SELECT relname FROM pg_class WHERE relnamespace = 'global_state'::regnamespace AND "
+                "relkind IN ('r', 'p', 'v') AND has_table_privilege('analyst', oid, 'SELECT')")}
+        self.sql(f'CREATE ROLE game LOGIN; CREATE ROLE analyst; ALTER DATABASE "{US}" OWNER TO game; '
+                 "ALTER DEFAULT PRIVILEGES FOR ROLE game GRANT SELECT ON TABLES TO analyst")
+        self.node.extra["DATABASE_URL"] = self.server.url(US, user="game")
+        self.play()
+        self.sql("REVOKE SELECT ON ALL TABLES IN SCHEMA global_state FROM analyst; "
+                 "GRANT SELECT ON delta_log TO analyst")
+        self.assert_rejected(self.compact(self.node, "--yes", "--store", self.server.url(US)), 1, "as the role game")
+        self.assertEqual(self.sql("SELECT layout()"), [["plain"]])
+        self.convert(self.node)
+        self.assertEqual(readable(), {"delta_log", "log_segments", "log_segment_origins"})
+        self.node.start()
+        self.assertEqual(self.node.state("player/ada"), {"gold": sum(range(30))})
+
     def test_the_command_names_what_is_wrong(self):
         self.assert_rejected(self.compact(self.node, "--yes"), 1, "GS_SQL_LAYOUT=compact")
         self.assert_rejected(self.compact(self.node, "--yes", "--store", "sqlite:absent.db"), 2, "PostgreSQL")
