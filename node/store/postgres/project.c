@@ -247,6 +247,7 @@ static int project_rows(struct gs_pg_slice *slice, const struct rows *rows, uint
             slice->head = &decoded.head;
             slice->batch = decoded.events;
             error = gs_projection_record(&projection, position, row.record);
+            slice->head = NULL;
         }
         gs_arena_close(&decoded.arena);
     }
