@@ -31,6 +31,8 @@ END $$;
 -- The server analyzes a queue every minute, and no query filters by the encoded columns.
 ALTER TABLE delta_log SET (vacuum_truncate = false), ALTER checksum SET STATISTICS 0, ALTER record SET STATISTICS 0;
 ALTER TABLE event_versions SET (vacuum_truncate = false), ALTER list SET STATISTICS 0;
+-- The server would parse this constraint for every record. The row's checksum covers the origin.
+ALTER TABLE delta_log DROP CONSTRAINT IF EXISTS delta_log_origin_check;
 -- A compressed record stays in its row if it fits, because the pieces of a TOAST value would be written and deleted.
 DO $$ BEGIN
     IF (SELECT attstorage = 'x' FROM pg_attribute WHERE attrelid = 'delta_log'::regclass AND attname = 'record') THEN
