@@ -43,7 +43,7 @@ foreach t : postgres_conformance_tests
   exe = executable('test_' + t[0], t[1], dependencies: [cmocka] + t[2], kwargs: unoptimized_test)
   test(t[0], python3, args: [postgres_server, exe], suite: 'conformance', timeout: 240)
   if t[0] not in plain_only
-    test(t[0] + '_compact', python3, args: [postgres_server, exe], env: {'TEST_SQL_LAYOUT': 'compact'},
+    test(t[0] + '_compact', python3, args: [postgres_server, 'env', 'TEST_SQL_LAYOUT=compact', exe],
       suite: 'conformance', timeout: 240)
   endif
 endforeach
