@@ -5,6 +5,7 @@ search also finds the marks of a player who was not erased, which shows that it 
 
 usage: test_removal.py GLOBALSTATE GLOBALSTATE_WITH_FAILPOINTS [TEST...]
 """
+import base64
 import hashlib
 import os
 import random
@@ -271,8 +272,9 @@ class OneRegion(Case):
             eu = cluster[EU]
             path = os.path.join(eu.directory, "data", "globalstate.db")
             self.declare(cluster)
-            for number in range(200):
-                self.post(eu, {"events": [named("gone", number), named("stays", data={"text": "x" * 60000})]})
+            for number in range(200):  # The store compresses large records, so only random text fills the WAL.
+                text = base64.b85encode(random.Random(number).randbytes(48000)).decode()
+                self.post(eu, {"events": [named("gone", number), named("stays", data={"text": text})]})
             self.assertEqual(eu.stop(), 0)  # empties the WAL
             eu.start()
             reader = sqlite3.connect(path, isolation_level=None)
