@@ -38,7 +38,7 @@ postgres_conformance_tests = [
   ['postgres_crash', files('stores/test_postgres_crash.c'), [store_fixture]],
 ]
 # These test the plain schema itself or tables that both layouts share, or choose their layouts themselves.
-plain_only = ['compact_events', 'migrations', 'postgres_server', 'remembered', 'stored_notes', 'store_patches', 'store_pieces']
+plain_only = ['audit_layouts', 'compact_events', 'migrations', 'postgres_server', 'remembered', 'stored_notes', 'store_patches', 'store_pieces']
 foreach t : postgres_conformance_tests
   exe = executable('test_' + t[0], t[1], dependencies: [cmocka] + t[2], kwargs: unoptimized_test)
   test(t[0], python3, args: [postgres_server, exe], suite: 'conformance', timeout: 240)
