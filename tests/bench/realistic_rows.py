@@ -213,14 +213,15 @@ def keys(stage: Stage) -> str:
 
 def headline(page: Path) -> str:
     """The figures of the README, from the blocks of the page."""
-    blocks = {row: split_page(str(page), row)[1] for row in ("regions", "soak", "saturation")}
+    blocks = {row: split_page(str(page), row)[1] for row in ("regions", "soak-postgres", "soak", "saturation")}
     tables = {row: [line[2:-2].split(" | ") for line in block.splitlines() if line.startswith("| ")][1:]
               for row, block in blocks.items()}
     rows = [["three regions on PostgreSQL (recommended)", f"{clients} sessions, 1 minute", requests, latency]
             for clients, requests, _, latency, *_ in tables["regions"]]
-    _, clients, minutes, writes, reads, overall, worst, _ = tables["soak"][0]
-    rows.append(["one node on SQLite", f"{clients} sessions, {minutes} minutes",
-                 f"{writes} writes/s and {reads} reads/s", f"{overall}; {worst} in the worst minute"])
+    for row, title in (("soak-postgres", "one node on PostgreSQL"), ("soak", "one node on SQLite")):
+        _, clients, minutes, writes, reads, overall, worst, _ = tables[row][0]
+        rows.append([title, f"{clients} sessions, {minutes} minutes",
+                     f"{writes} writes/s and {reads} reads/s", f"{overall}; {worst} in the worst minute"])
     bursts = {label: figures for label, *figures in tables["saturation"]}
     for name, title in (("SQLite", "one node on SQLite"), ("PostgreSQL", "one node on PostgreSQL"),
                         ("Redis", "a Redis script, for comparison")):

@@ -107,9 +107,8 @@ def estimate(game: Game, players: int) -> dict[str, str]:
     key_memory = min(KEYS_IN_MEMORY, daily_writes / shards) * figure(PERFORMANCE, r"key takes # bytes of memory")
     memory = (players * 2 * cell(CAPACITY, "evicted, only in SQLite", 1)
               + online * 1000 * cached_kb + online / game.regions * 1000 * (socket_kb + game.state_kb))
-    stored = (cell(CAPACITY, "one event per request, with `Idempotency-Key`", 2)
-              + figure(CAPACITY, r"commit with no other takes about # bytes more"))
     key = cell(CAPACITY, "in files", 3)
+    stored = cell(CAPACITY, "one event per commit, with `Idempotency-Key`", 2) - key  # A key's file lasts one day.
     player_disk = 1000 * relative_size * figure(PERFORMANCE, r"A new player takes # KB on disk")
     disk = daily_writes * (stored * game.retention_days + key) + players * player_disk
     with_3, with_16 = (cell(CAPACITY, "bytes sent to each peer for an event with its own commit", i) for i in (1, 2))

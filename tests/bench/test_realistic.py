@@ -27,6 +27,7 @@ FIGURES = {
     "small": "| 10,000 WebSocket clients | p99 4 ms, 5.0 KB |\n",
     "soak": "| workload |\n| sessions | 10,000 | 30 | 2,048 | 10,002 | 12.5 ms | 47.5 ms | 102.0 KB |\n\n"
             "Failures: 3 error responses.\n",
+    "soak-postgres": "| workload |\n| sessions | 10,000 | 30 | 2,047 | 10,001 | 21.5 ms | 64.5 ms | 49.0 KB |\n",
     "keys": "A recent idempotency key takes 300 bytes of memory.\n",
     "hit-rate": "A new player takes 20.0 KB on disk.\n",
 }
@@ -35,7 +36,7 @@ FIGURES = {
 class Manual(unittest.TestCase):
     def test_every_block_has_its_conditions_and_the_derived_tables_are_current(self):
         options = types.SimpleNamespace(page=None, no_page=False, scale=1, rows=benchmark.GROUPS["manual"])
-        for row in {*options.rows, "small", "soak", "market"} - set(benchmark.ROWS):
+        for row in {*options.rows, "small", "soak", "soak-postgres", "market"} - set(benchmark.ROWS):
             self.assertRegex(split_page(benchmark.page_of(options, row), row)[1], r"\nMeasured with .*, by `.*`.\n$")
         self.assertEqual(split_page(benchmark.README)[1], headline(sizing.PERFORMANCE))
         self.assertIn("| shards | ", sizing.current_page())
@@ -126,8 +127,8 @@ class Realistic(unittest.TestCase):
     def test_the_headline_has_the_figures_and_the_failures(self):
         for text in ("1,807/s | 6.5 ms", "3,100/s | unbounded", "10,000 sessions, 30 minutes", "12.5 ms; 47.5 ms",
                      "2,048 writes/s and 10,002 reads/s", "9,000/s | 7 ms", "8,000/s | 9 ms", "9,900/s | 8 ms",
-                     "version 9 on 4 cores, by `tests/bench/run.sh --rows regions,soak,saturation`",
-                     "3 error responses"):
+                     "version 9 on 4 cores, by `tests/bench/run.sh --rows regions,soak-postgres,soak,saturation`",
+                     "PostgreSQL | 10,000 sessions, 30 minutes | 2,047 writes/s", "3 error responses"):
             self.assertIn(text, headline(self.page))
 
 
