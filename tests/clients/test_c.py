@@ -59,6 +59,24 @@ class Client(Program):
         return int(error), int(status), code, key, json.loads(text) if text else None
 
 
+class Overload(unittest.TestCase):
+    LOAD = refusal(503, "overloaded", {"Retry-After": "600"}, load=True, retryAfterMs=10)
+
+    def test_a_short_overload_is_retried_in_its_region(self):
+        near = Region(self, self.LOAD)
+        self.assertEqual(Client(self, near, Region(self)).send("PATCH", "/state/player/ada", INCREMENT)[0], 0)
+        self.assertRegex(" ".join(near.sent("Prefer")), r"^deadline=[34]\d{3} deadline=[34]\d{3}$")
+
+    def test_a_lasting_overload_is_left(self):
+        near, far = Region(self, *[self.LOAD] * 100), Region(self)
+        client = Client(self, near, far)
+        for _ in range(2):
+            self.assertEqual(client.send("PATCH", "/state/player/ada", INCREMENT)[0], 0)
+        self.assertEqual(len(far.heard), 2)
+        self.assertLess(near.heard[-1][-1], far.heard[0][-1])
+        self.assertGreater(len(near.heard), 1)
+
+
 class Sharded(unittest.TestCase):
     """Most cases use 64 shards, so that a wrong rule rarely selects the right shard."""
 

@@ -56,6 +56,7 @@ struct gs_link {
     uint64_t received_ms, pinged_ms, received_count;
     uint32_t unanswered_pings;
     int64_t discovery; /* in the application's client, the id of the region's last discovery */
+    int64_t asker;     /* the id of the call that last asked for the region's heir */
 };
 
 /* The event loop's state, which the application's client shares with its per-shard clients. */

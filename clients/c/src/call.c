@@ -9,6 +9,8 @@ enum {
     ATTEMPT_IDS = 1024, /* a message id is the task's id times this, plus the number of the attempt */
     HEADERS_MAX = 32,
     HTTP_GRACE_MS = 1000, /* libcurl reports timeouts, except while a transfer waits for a connection */
+    SILENCE_MIN_MS = 500, /* a shorter attempt that times out says nothing about its WebSocket */
+    ANSWER_POLL_MS = 20,
     WEBSOCKET_BODY_MAX = 1 << 20,
     WEBSOCKET_DEPTH_MAX = 24,
     HELPERS_MAX = 32
@@ -22,6 +24,7 @@ struct call {
     struct gs_link *link; /* the WebSocket of the attempt in flight; NULL for HTTP */
     int64_t connection, attempt_id;
     uint64_t link_received, token_serial;
+    uint32_t attempt_ms; /* the timeout of the attempt in flight */
     uint64_t causal_serial, carried, carried_hash;
     uint64_t helps_with;       /* if not 0, the call only carries the causal token with this serial, in one attempt */
     uint64_t discovery_end_ms; /* the call waits for a discovery until this time at most */
@@ -84,7 +87,7 @@ static void add_header(struct gs_text *text, const char *name, const char *value
 
 static int send_on_link(struct gs_async *client, const struct call *call, const struct gs_exchange *exchange) {
     const struct gs_request *request = exchange->request;
-    struct gs_text text = {0}, name = {0};
+    struct gs_text text = {0}, name = {0}, prefer = {0};
     gs_text_add(&text, "{\"request\":{\"id\":");
     gs_text_add_integer(&text, call->attempt_id);
     gs_text_add_quoted(&text, ",\"method\":", request->method);
@@ -94,12 +97,20 @@ static int send_on_link(struct gs_async *client, const struct call *call, const 
     add_header(&text, "Idempotency-Region", exchange->region);
     add_header(&text, "Causal-Token", exchange->causal_token);
     for (const char *const *line = request->headers; line != NULL && *line != NULL; line++) {
+        if (gs_header_is_prefer(*line)) {
+            continue;
+        }
         size_t length = strcspn(*line, ":");
         gs_text_clear(&name);
         text.failed = gs_text_append(&name, *line, length) != 0 || text.failed;
         add_header(&text, gs_text_or_empty(&name), *line + length + 1 + strspn(*line + length + 1, " "));
     }
     free(name.bytes);
+    gs_exchange_add_preferences(exchange, &prefer);
+    gs_text_add_integer(&prefer, gs_exchange_deadline_ms(exchange->timeout_ms));
+    text.failed = text.failed || prefer.failed;
+    add_header(&text, "Prefer", gs_text_or_empty(&prefer));
+    free(prefer.bytes);
     gs_text_add(&text, request->body != NULL ? "},\"body\":" : "}");
     gs_text_add(&text, request->body != NULL ? request->body : "");
     gs_text_add(&text, "}}");
@@ -225,6 +236,39 @@ static bool find_shard(struct gs_async *client, struct call *call) {
     return true;
 }
 
+/* One call at a time asks for a region's heir. Returns false, and schedules the call, if it has to wait. */
+static bool share_question(struct gs_async *client, struct call *call) {
+    struct gs_retry *retry = &call->retry;
+    if (!retry->asks_heir || retry->is_asking) {
+        return true;
+    }
+    struct gs_link *link = &client->links[retry->pinned - client->policy.regions];
+    const struct call *asker = (struct call *)gs_task_find(client, link->asker, &call_kind);
+    const bool is_answered = gs_retry_shares_answer(retry);
+    if (!is_answered && (asker == NULL || !asker->retry.is_asking)) {
+        link->asker = call->task.id;
+        retry->is_asking = true;
+    } else if (retry->asks_heir) {
+        const uint64_t due_ms =
+            gs_system_ms() + (is_answered ? gs_policy_backoff_ms(&client->policy, retry->attempts++) : ANSWER_POLL_MS);
+        call->state = DELAYED;
+        gs_task_schedule(&call->task, due_ms < retry->end_ms ? due_ms : retry->end_ms);
+        return false;
+    }
+    return true;
+}
+
+static void ask_for_room(struct gs_async *client) {
+    int64_t id = create(client, &gs_empty_read, client->policy.load.candidate, GS_QUESTION_MS, NULL, NULL);
+    struct call *call = (struct call *)gs_task_find(client, id, &call_kind);
+    client->policy.load.candidate = NULL;
+    if (call != NULL) {
+        call->retry.asks_room = call->is_own = true;
+        call->fits_websocket = false;
+        gs_task_schedule(&call->task, 0);
+    }
+}
+
 /* Starts an attempt, or waits for its turn or the region's WebSocket. Runs no callback. Error: GS_ENOMEM. */
 static int attempt(struct gs_async *client, struct call *call) {
     if (!take_turn(client, call)) {
@@ -240,6 +284,9 @@ static int attempt(struct gs_async *client, struct call *call) {
         client->causal.reported = client->causal.serial;
         call->state = REJECTED;
         gs_task_schedule(&call->task, 0);
+        return 0;
+    }
+    if (!share_question(client, call)) {
         return 0;
     }
     uint32_t timeout_ms = gs_retry_choose(&client->policy, &call->retry);
@@ -261,7 +308,9 @@ static int attempt(struct gs_async *client, struct call *call) {
                                          .key = call->retry.preparing ? "" : gs_text_or_empty(&call->key),
                                          .shard = client->policy.routing.name,
                                          .region = call->retry.name,
-                                         .timeout_ms = timeout_ms};
+                                         .timeout_ms = timeout_ms,
+                                         .asks_room = call->retry.asks_room};
+    call->attempt_ms = timeout_ms;
     call->attempt_id = call->task.id * ATTEMPT_IDS + (call->attempt_id + 1) % ATTEMPT_IDS;
     call->token_serial = client->loop->token_serial;
     call->link = ready_ms == 0 ? link : NULL;
@@ -278,6 +327,9 @@ static int attempt(struct gs_async *client, struct call *call) {
 static void evaluate(struct gs_async *client, struct call *call, enum gs_sent sent) {
     uint32_t delay_ms = 0;
     int result = gs_retry_evaluate(&client->policy, &call->retry, sent, &call->response, &delay_ms);
+    if (client->policy.load.candidate != NULL) {
+        ask_for_room(client);
+    }
     if (result == 0 && gs_retry_drops_key(&client->policy, &call->retry, &call->response)) {
         call->request.key = "";
         result = gs_retry_begin(&client->policy, &call->retry, &call->request, call->retry.wait_ms,
@@ -438,7 +490,8 @@ static void fail_attempt(struct gs_async *client, struct call *call) {
     gs_client_response_clear(&call->response);
     strncat(call->response.error, lost ? "the WebSocket closed before the response" : "the request timed out",
             sizeof call->response.error - 1);
-    if (!lost && call->link != NULL && call->link->received_count == call->link_received) {
+    if (!lost && call->link != NULL && call->link->received_count == call->link_received &&
+        call->attempt_ms > SILENCE_MIN_MS) {
         gs_link_close(client, call->link, true);
     }
     call->retry.region_handled = lost_link(call);

@@ -187,6 +187,11 @@ static int observe(struct gs_client *sender, const struct gs_retry *retry, struc
     return error == 0 && count > 0 ? gs_tokens_release(&root->policy, sink) : error;
 }
 
+static uint32_t time_left_ms(uint64_t end_ms) {
+    const uint64_t now_ms = gs_system_ms();
+    return end_ms > now_ms ? (uint32_t)(end_ms - now_ms) : 1;
+}
+
 /* Asks the region that `retry` selects for the number of shards, once and in at most half of the remaining time. */
 static int discover(struct gs_client *shard, struct gs_retry retry) {
     struct gs_client *root = shard->root;
@@ -215,11 +220,38 @@ static int discover(struct gs_client *shard, struct gs_retry retry) {
     return error;
 }
 
+/* Asks the candidate for room, in at most half of the time until `end_ms`. */
+static void ask_for_room(struct gs_client *shard, uint64_t end_ms) {
+    struct gs_client *root = shard->root;
+    const struct gs_region *region = shard->policy.load.candidate;
+    const uint32_t half_ms = time_left_ms(end_ms) / 2 + 1;
+    const struct gs_exchange exchange = {.url = region->url.bytes,
+                                         .request = &gs_empty_read,
+                                         .token = gs_text_or_empty(&root->token),
+                                         .causal_token = "",
+                                         .key = "",
+                                         .shard = shard->policy.routing.name,
+                                         .region = "",
+                                         .timeout_ms = half_ms < GS_QUESTION_MS ? half_ms : GS_QUESTION_MS,
+                                         .asks_room = true};
+    struct gs_client_response response = {0};
+    enum gs_sent sent = GS_SENT_NOT;
+    shard->policy.load.candidate = NULL;
+    if (gs_exchange(root->curl, &root->pool, &exchange, &response, &sent) == 0 && sent == GS_SENT_RESPONDED &&
+        response.status < 400) {
+        gs_load_prefer(&shard->policy, region);
+    }
+    gs_client_response_close(&response);
+}
+
 /* Makes one attempt of the call of `client` in `shard`. Returns GS_ENOMEM, GS_EUNCERTAIN or the result of
  * gs_retry_evaluate. */
 static int try_once(struct gs_client *client, struct gs_client *shard, const struct gs_request *request,
                     uint32_t *ret_delay_ms) {
     struct gs_retry *retry = &client->retry;
+    if (shard->policy.load.candidate != NULL) {
+        ask_for_room(shard, retry->end_ms);
+    }
     uint32_t timeout_ms = gs_retry_choose(&shard->policy, retry);
     gs_retry_name_region(retry);
     bool carries = shard->causal_region != retry->region && !retry->discovers && !retry->asks_name;
@@ -318,11 +350,6 @@ int gs_client_reject(struct gs_client *client, enum gs_routing_problem problem, 
     int error = make_rejection(client, problem);
     gs_text_clear(&client->key);
     return reply_with(client, error, ret_reply);
-}
-
-static uint32_t time_left_ms(uint64_t end_ms) {
-    const uint64_t now_ms = gs_system_ms();
-    return end_ms > now_ms ? (uint32_t)(end_ms - now_ms) : 1;
 }
 
 int gs_client_send_for(struct gs_client *client, const struct gs_request *request, const char *id, uint32_t wait_ms,

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { CONNECT_MS = 3000, IDLE_MAX_S = 30, KEEPALIVE_IDLE_S = 15, KEEPALIVE_INTERVAL_S = 4 };
+enum { CONNECT_MS = 3000, IDLE_MAX_S = 30, KEEPALIVE_IDLE_S = 15, KEEPALIVE_INTERVAL_S = 4, WAY_BACK_MAX_MS = 1000 };
 
 void gs_client_response_clear(struct gs_client_response *response) {
     gs_text_clear(&response->body);
@@ -85,10 +85,27 @@ static void add_header(struct gs_text *headers, const char *start, const char *v
     }
 }
 
+bool gs_header_is_prefer(const char *line) {
+    return curl_strnequal(line, "Prefer:", 7);
+}
+
+void gs_exchange_add_preferences(const struct gs_exchange *exchange, struct gs_text *out) {
+    for (const char *const *line = exchange->request->headers; line != NULL && *line != NULL; line++) {
+        const char *value = gs_header_is_prefer(*line) ? *line + 7 + strspn(*line + 7, " ") : "";
+        gs_text_add(out, value);
+        gs_text_add(out, value[0] != '\0' ? ", " : "");
+    }
+    gs_text_add(out, exchange->asks_room ? "room, deadline=" : "deadline=");
+}
+
+uint32_t gs_exchange_deadline_ms(uint32_t left_ms) {
+    return left_ms - (left_ms / 5 < WAY_BACK_MAX_MS ? left_ms / 5 : WAY_BACK_MAX_MS);
+}
+
 int gs_transfer_prepare(struct gs_transfer *transfer, const struct gs_exchange *exchange) {
     const struct gs_request *request = exchange->request;
     struct gs_text *headers = &transfer->headers;
-    transfer->timeout_ms = exchange->timeout_ms;
+    transfer->end_ms = gs_system_ms() + exchange->timeout_ms;
     gs_text_add(&transfer->url, exchange->url);
     gs_text_add(&transfer->url, request->path);
     gs_text_add(&transfer->method, request->method);
@@ -102,9 +119,12 @@ int gs_transfer_prepare(struct gs_transfer *transfer, const struct gs_exchange *
         add_header(headers, "Content-Type: ", "application/json");
     }
     for (const char *const *line = request->headers; line != NULL && *line != NULL; line++) {
-        add_header(headers, "", *line);
+        add_header(headers, "", gs_header_is_prefer(*line) ? "" : *line);
     }
-    return transfer->url.failed || transfer->method.failed || transfer->body.failed || headers->failed ? GS_ENOMEM : 0;
+    gs_text_add(&transfer->prefer, "Prefer: ");
+    gs_exchange_add_preferences(exchange, &transfer->prefer);
+    bool failed = transfer->url.failed || transfer->method.failed || transfer->body.failed || transfer->prefer.failed;
+    return failed || headers->failed ? GS_ENOMEM : 0;
 }
 
 /* libcurl calls this when a connection, with its TLS handshake, is ready and the request is about to be sent. If a
@@ -138,6 +158,15 @@ int gs_transfer_begin(struct gs_transfer *transfer, CURL *curl, const struct gs_
                       struct gs_client_response *response) {
     transfer->response = response;
     transfer->sent = GS_SENT_NOT;
+    const uint64_t now = gs_system_ms();
+    const uint32_t timeout_ms = transfer->end_ms > now ? (uint32_t)(transfer->end_ms - now) : transfer->end_ms != 0;
+    if (timeout_ms != 0) {
+        gs_text_add_integer(&transfer->prefer, gs_exchange_deadline_ms(timeout_ms));
+        add_header(&transfer->headers, "", gs_text_or_empty(&transfer->prefer));
+    }
+    if (transfer->prefer.failed || transfer->headers.failed) {
+        return GS_ENOMEM;
+    }
     for (size_t at = 0; at < transfer->headers.length; at += strlen(transfer->headers.bytes + at) + 1) {
         struct curl_slist *longer = curl_slist_append(transfer->list, transfer->headers.bytes + at);
         if (longer == NULL) {
@@ -151,7 +180,7 @@ int gs_transfer_begin(struct gs_transfer *transfer, CURL *curl, const struct gs_
     curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, transfer->method.bytes);
     curl_easy_setopt(curl, CURLOPT_HTTPHEADER, transfer->list);
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)transfer->timeout_ms);
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)timeout_ms);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, response->error);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_body);
@@ -189,6 +218,7 @@ void gs_transfer_close(struct gs_transfer *transfer) {
     free(transfer->method.bytes);
     free(transfer->body.bytes);
     free(transfer->headers.bytes);
+    free(transfer->prefer.bytes);
 }
 
 int gs_exchange(CURL *curl, struct gs_http_pool *pool, const struct gs_exchange *exchange,

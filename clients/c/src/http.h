@@ -31,7 +31,15 @@ struct gs_exchange {
     const char *shard;                      /* the value of the Shard header, or "" */
     const char *region;                     /* the value of the Idempotency-Region header, or "" */
     uint32_t timeout_ms;
+    bool asks_room;
 };
+
+/* Returns true if the header line is a Prefer header. */
+bool gs_header_is_prefer(const char *line);
+/* Appends the value of the attempt's Prefer header, up to the number of its deadline. */
+void gs_exchange_add_preferences(const struct gs_exchange *exchange, struct gs_text *out);
+/* Returns that number for an attempt that times out in `left_ms`. */
+uint32_t gs_exchange_deadline_ms(uint32_t left_ms);
 
 enum gs_sent {
     GS_SENT_RESPONDED,
@@ -44,8 +52,9 @@ struct gs_transfer {
     struct gs_text url, method;
     struct gs_text body;    /* `bytes` is NULL if there is no body */
     struct gs_text headers; /* each line ends with a NUL */
-    uint32_t timeout_ms;
-    size_t response_max; /* a longer response body fails the transfer; 0 means no limit */
+    struct gs_text prefer;  /* the Prefer line without its deadline, because the transfer may wait for a connection */
+    uint64_t end_ms;        /* when the transfer times out, or 0 */
+    size_t response_max;    /* a longer response body fails the transfer; 0 means no limit */
     enum gs_sent sent;
     struct gs_client_response *response;
     struct curl_slist *list;

@@ -9,7 +9,8 @@
 enum { INBOX_MAX = 16 << 20, HOST_CONNECTIONS_MAX = 64, IDLE_MS = 1000, PAUSE_MS = 5 };
 
 /* libcurl limits connections by host, but a region's shards have the same host. Each endpoint therefore has its own
- * limit, so that a shard that does not respond cannot occupy all connections. */
+ * limit, so that a shard that does not respond cannot occupy all connections. A transfer waits here rather than in
+ * libcurl, so that its header has the time that is left when it is sent. */
 struct endpoint {
     size_t running;
     struct gs_messages waiting;
@@ -97,18 +98,24 @@ static void start(struct gs_io *io, struct gs_message *message) {
 static void start_waiting(struct gs_io *io) {
     for (struct endpoint *endpoint = io->endpoints; endpoint < io->endpoints + io->endpoint_count; endpoint++) {
         while (endpoint->waiting.first != NULL && endpoint->running < HOST_CONNECTIONS_MAX) {
-            start(io, gs_messages_pop(&endpoint->waiting));
+            struct gs_message *message = gs_messages_pop(&endpoint->waiting);
+            if (message->transfer.end_ms > gs_system_ms()) {
+                start(io, message);
+            } else {
+                message->transfer.sent = GS_SENT_NOT;
+                gs_messages_push(&io->results, message);
+            }
         }
     }
 }
 
 static void obey(struct gs_io *io, struct gs_message *message) {
     struct gs_messages *waiting = &io->endpoints[message->endpoint].waiting;
-    if (message->kind == GS_MESSAGE_HTTP && io->shards > 0) {
+    if (message->kind == GS_MESSAGE_HTTP) {
         gs_messages_push(waiting, message);
         return;
     }
-    if (message->kind == GS_MESSAGE_HTTP || message->kind == GS_MESSAGE_OPEN) {
+    if (message->kind == GS_MESSAGE_OPEN) {
         start(io, message);
         return;
     }
@@ -174,7 +181,7 @@ static void *run(void *context) {
     struct gs_io *io = context;
     CURLM *multi = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK ? curl_multi_init() : NULL;
     curl_multi_setopt(multi, CURLMOPT_MAX_HOST_CONNECTIONS,
-                      (long)(io->shards > 0 ? (HOST_CONNECTIONS_MAX + 1) * io->shards : HOST_CONNECTIONS_MAX));
+                      (long)((HOST_CONNECTIONS_MAX + 1) * (io->shards > 0 ? io->shards : 1)));
     curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, (long)((HOST_CONNECTIONS_MAX + 1) * io->endpoint_count));
     gs_thread_lock(io->thread);
     io->multi = multi;

@@ -10,7 +10,7 @@ client_lib = static_library(
   'gs_client',
   files(
     'action.c', 'async.c', 'async_requests.c', 'call.c', 'causal.c', 'client.c', 'digest.c', 'errors.c', 'http.c',
-    'io.c', 'json.c', 'json_valid.c', 'link.c', 'live.c', 'message.c', 'patch.c', 'player_id.c', 'policy.c',
+    'io.c', 'json.c', 'json_valid.c', 'link.c', 'live.c', 'load.c', 'message.c', 'patch.c', 'player_id.c', 'policy.c',
     'presence.c', 'query.c', 'repeatable.c', 'requests.c', 'routing.c', 'splits.c', 'states.c', 'system.c', 'text.c',
     'thread.c', 'websocket.c', 'worker.c',
   ),

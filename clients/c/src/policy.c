@@ -12,7 +12,7 @@ enum {
     TIMEOUT_MS = 30000,
     ATTEMPT_MS = 5000,
     ASK_HEIR_AFTER_MS = 1000, /* most uncertain writes are settled earlier, in their own region */
-    ASK_HEIR_MS = 2000,
+    ANSWER_MS = 1000,         /* for how long an answer about the heir serves other calls */
     SUSPEND_MS = 250,
     SUSPEND_MAX_MS = 30000,
     BACKOFF_MS = 50,
@@ -224,6 +224,8 @@ int gs_retry_begin(struct gs_policy *policy, struct gs_retry *retry, const struc
         .type_hash = type_length > 0 ? gs_text_hash(type, type_length) : 0,
         .wait_ms = wait_ms,
         .asks_ms = gs_system_ms() + ASK_HEIR_AFTER_MS,
+        .answered_ms = gs_system_ms(),
+        .is_polling = gs_request_is_take_or_done(request),
         .is_action = gs_request_is_action(request),
         .reads = gs_request_is_dry_run(request) || strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0 ||
                  (posts && (strcmp(path, "/state/read") == 0 || gs_text_starts_with(path, "/state/read?") ||
@@ -247,24 +249,38 @@ int gs_retry_begin(struct gs_policy *policy, struct gs_retry *retry, const struc
         return GS_ENOMEM;
     }
     retry->key_hash = key->length > 0 ? gs_text_hash(key->bytes, key->length) : 0;
-    retry->may_repeat = key->length > 0 || !(posts || patches) || gs_request_is_take_or_done(request);
+    retry->may_repeat = key->length > 0 || !(posts || patches) || retry->is_polling;
     gs_retry_recall(policy, retry);
     return 0;
 }
 
-static struct gs_region *choose(struct gs_policy *policy, const struct gs_retry *retry, uint64_t now) {
-    struct gs_region *best = &policy->regions[0];
-    for (size_t i = 1; i < policy->region_count && best->suspended_until_ms > now; i++) {
+bool gs_retry_shares_answer(struct gs_retry *retry) {
+    const struct gs_region *region = retry->pinned;
+    const uint64_t now = gs_system_ms();
+    if (region->heir.at_ms <= retry->answered_ms || region->heir.at_ms + ANSWER_MS <= now ||
+        strcmp(region->heir.name, retry->name) != 0) {
+        return false;
+    }
+    retry->answered_ms = now;
+    retry->asks_heir = region->heir.is_pending;
+    retry->other = retry->asks_heir ? retry->other : region->heir.other;
+    return true;
+}
+
+/* `pinned` may be NULL. */
+static struct gs_region *choose(struct gs_policy *policy, struct gs_region *pinned, uint64_t now) {
+    struct gs_region *best = &policy->regions[policy->load.preferred];
+    for (size_t i = 0; i < policy->region_count && best->suspended_until_ms > now; i++) {
         best = policy->regions[i].suspended_until_ms < best->suspended_until_ms ? &policy->regions[i] : best;
     }
-    return retry->pinned != NULL ? retry->pinned : best;
+    return pinned != NULL ? pinned : best;
 }
 
 uint32_t gs_retry_choose(struct gs_policy *policy, struct gs_retry *retry) {
     uint64_t now = gs_system_ms();
     uint64_t left_ms = retry->end_ms > now ? retry->end_ms - now : 1;
-    left_ms = retry->asks_heir && left_ms > ASK_HEIR_MS ? ASK_HEIR_MS : left_ms;
-    retry->region = retry->other != 0 ? &policy->regions[retry->other - 1] : choose(policy, retry, now);
+    left_ms = retry->asks_heir && left_ms > GS_QUESTION_MS ? GS_QUESTION_MS : left_ms;
+    retry->region = retry->other != 0 ? &policy->regions[retry->other - 1] : choose(policy, retry->pinned, now);
     retry->failures = retry->region->failures;
     retry->region_handled = retry->is_repaired = false;
     return ATTEMPT_MS + retry->wait_ms < left_ms ? ATTEMPT_MS + retry->wait_ms : (uint32_t)left_ms;
@@ -274,7 +290,8 @@ uint32_t gs_retry_choose(struct gs_policy *policy, struct gs_retry *retry) {
 void gs_retry_name_region(struct gs_retry *retry) {
     bool takes_name = retry->key_hash != 0 && !retry->reads && !retry->repeatable && !retry->uncertain &&
                       (retry->misses & (retry->misses - 1)) == 0;
-    retry->preparing = retry->asks_name = retry->asks_heir || (takes_name && !retry->region->is_known);
+    retry->preparing = retry->asks_name =
+        retry->asks_heir || retry->asks_room || (takes_name && !retry->region->is_known);
     if (takes_name) {
         memcpy(retry->name, retry->region->name, sizeof retry->name);
     }
@@ -371,7 +388,32 @@ static bool note_heir(struct gs_policy *policy, struct gs_retry *retry, bool is_
     if (!retry->asks_heir && (retry->other != 0 || retry->awaits_heir)) {
         gs_region_suspend(retry->pinned, SUSPEND_MAX_MS); /* the other regions cannot reach it either */
     }
-    return retry->other != 0 || !retry->awaits_heir;
+    const bool is_pending = retry->other == 0 && retry->awaits_heir;
+    retry->is_asking = retry->asks_heir;
+    if (!retry->asks_heir && gs_system_ms() < retry->end_ms) { /* the call's deadline did not cut the question short */
+        memcpy(retry->pinned->heir.name, retry->name, sizeof retry->name);
+        retry->pinned->heir.at_ms = retry->answered_ms = gs_system_ms();
+        retry->pinned->heir.other = retry->other;
+        retry->pinned->heir.is_pending = is_pending;
+    }
+    return !is_pending;
+}
+
+/* Applies the rules for overload to the class and the delay of an attempt. Returns true after a load rejection. */
+static bool note_load(struct gs_policy *policy, const struct gs_retry *retry, enum gs_sent sent,
+                      const struct gs_client_response *response, int *flags, uint32_t *delay_ms) {
+    const bool is_load = gs_load_is_rejection(retry->code, response, delay_ms);
+    const uint64_t now = gs_system_ms();
+    if (is_load) {
+        gs_load_note(policy, retry->region, *delay_ms);
+    }
+    if (is_load || (sent == GS_SENT_MAYBE && now < retry->region->overloaded_until_ms)) {
+        *flags &= ~SUSPENDS;
+    }
+    if (retry->region == choose(policy, NULL, now)) {
+        gs_load_review(policy, retry->region, is_load);
+    }
+    return is_load;
 }
 
 int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_sent sent,
@@ -379,6 +421,12 @@ int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_
     struct gs_region *region = retry->region;
     char failover[16] = "";
     retry->code[0] = '\0';
+    if (retry->asks_room) {
+        if (sent == GS_SENT_RESPONDED && response->status < 400) {
+            gs_load_prefer(policy, region);
+        }
+        return GS_ENOANSWER;
+    }
     if (sent == GS_SENT_RESPONDED && (response->status >= 400 || retry->asks_name)) {
         gs_json_find_text(gs_text_or_empty(&response->body), "/failover", failover, sizeof failover);
         gs_json_find_text(gs_text_or_empty(&response->body), "/code", retry->code, sizeof retry->code);
@@ -390,6 +438,8 @@ int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_
     int flags = sent == GS_SENT_RESPONDED ? classify(response->status, retry->code)
                                           : SUSPENDS | (sent == GS_SENT_NOT ? NOT_APPLIED : UNCERTAIN);
     flags = retry->is_repaired || (response->status >= 400 && strcmp(failover, "pending") == 0) ? NOT_APPLIED : flags;
+    uint32_t retry_after_ms = response->retry_after_ms;
+    const bool is_load = note_load(policy, retry, sent, response, &flags, &retry_after_ms);
     if (retry->asks_name && retry->asks_heir) {
         *ret_delay_ms = 0;
         if (note_heir(policy, retry, flags == 0, failover) && gs_system_ms() < retry->end_ms) {
@@ -415,11 +465,13 @@ int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_
         mark_uncertain(retry);
     }
     uint64_t now = gs_system_ms();
-    const struct gs_region *next = choose(policy, retry, now);
+    const struct gs_region *next = choose(policy, retry->pinned, now);
     uint32_t delay_ms = gs_policy_backoff_ms(policy, retry->attempts++);
-    delay_ms = response->retry_after_ms > delay_ms ? response->retry_after_ms : delay_ms;
+    delay_ms = retry_after_ms > delay_ms ? retry_after_ms : delay_ms;
     delay_ms = retry->is_repaired || (next != region && next->suspended_until_ms <= now) ? 0 : delay_ms;
-    if ((retry->uncertain && !retry->may_repeat) || now + delay_ms >= retry->end_ms) {
+    const bool needs_budget = is_load && next == region && !retry->uncertain && !retry->is_polling;
+    if ((retry->uncertain && !retry->may_repeat) || now + delay_ms >= retry->end_ms ||
+        (needs_budget && !gs_load_take_retry(policy, region))) {
         int error = gs_retry_abandon(policy, retry, false);
         bool has_problem = retry->code[0] != '\0' && (!retry->uncertain || strcmp(retry->code, "not_yet_stored") == 0);
         return has_problem ? 0 : error;

@@ -1,11 +1,11 @@
-/* The rules for region selection, idempotency keys and retries (clients/SPECIFICATION.md, sections 1 to 3). The
- * blocking and the asynchronous client share them. This module does no I/O. */
+/* The rules for region selection, idempotency keys and retries (clients/SPECIFICATION.md, sections 1 to 3, and 16).
+ * The blocking and the asynchronous client share them. This module does no I/O. */
 #ifndef GS_CLIENTS_C_POLICY_H
 #define GS_CLIENTS_C_POLICY_H
 
 #include "routing.h"
 
-enum { GS_VOLATILE_TYPES = 16, GS_UNCERTAIN_KEYS = 10000, GS_RETRY = 1 };
+enum { GS_VOLATILE_TYPES = 16, GS_UNCERTAIN_KEYS = 10000, GS_RETRY = 1, GS_QUESTION_MS = 2000 };
 
 struct gs_region {
     struct gs_text url;
@@ -13,6 +13,22 @@ struct gs_region {
     uint32_t failures;              /* the number of consecutive failures */
     char name[GS_REGION_NAME_SIZE]; /* the Idempotency-Region of the latest response that had one, or "" */
     bool is_known;                  /* `name` is set, or the node sends none */
+    uint64_t overloaded_since_ms, overloaded_until_ms;
+    /* The latest answer to the question for the heir of `name`. `other` and `is_pending` are as in gs_retry. */
+    struct {
+        char name[GS_REGION_NAME_SIZE];
+        uint64_t at_ms;
+        size_t other;
+        bool is_pending;
+    } heir;
+};
+
+/* What a client does about overloaded regions. */
+struct gs_load {
+    size_t preferred, turn;      /* the index of the preferred region, and a counter that selects the next candidate */
+    struct gs_region *candidate; /* the region that the client has to ask for room, or NULL; the client resets it */
+    uint64_t asks_ms;            /* there is no new candidate before this time */
+    uint64_t full_ms;            /* when the budget of retries is full again */
 };
 
 /* What a client and its shard clients know about the deployment's shards. */
@@ -30,6 +46,7 @@ struct gs_policy {
     struct gs_layout layout;
     struct gs_region *regions;
     size_t region_count;
+    struct gs_load load;
     struct gs_routing routing;
     uint32_t timeout_ms;
     struct gs_text loss; /* the problem document with which the next call reports lost writes, or empty */
@@ -59,6 +76,8 @@ struct gs_retry {
     bool discovers;                 /* the call asks for the number of shards */
     bool preparing;                 /* the current attempt only sends gs_empty_read, not the request */
     bool asks_name;                 /* it does so to learn the region's name */
+    bool asks_room;                 /* the call only asks `pinned` for room, in one attempt */
+    bool is_polling;                /* the call is a `take` or `done` */
     bool is_repaired;               /* the attempt's causal token covered lost writes, and was replaced */
     bool uncertain;                 /* a region may have applied the write */
     struct gs_region *uncertain_in; /* the region that may have applied the write, or NULL if several may have */
@@ -73,6 +92,8 @@ struct gs_retry {
     uint64_t asks_ms;
     size_t other;
     bool asks_heir, awaits_heir;
+    bool is_asking;                 /* other calls wait for this call's answer about the heir */
+    uint64_t answered_ms;           /* when the call began or last got such an answer; it uses only later ones */
     uint32_t misses;                /* the responses with the code wrong_region */
     char name[GS_REGION_NAME_SIZE]; /* the write's Idempotency-Region, or "" */
     char code[64];                  /* the problem code of the last attempt, or "" */
@@ -105,6 +126,17 @@ bool gs_policy_is_final(long status, const char *code);
 /* Returns true if a later request may succeed after this error of a call. */
 bool gs_policy_is_transient(int error, const struct gs_reply *reply);
 
+/* Returns true for a load rejection, with its delay. `code` is the response's problem code. */
+bool gs_load_is_rejection(const char *code, const struct gs_client_response *response, uint32_t *ret_delay_ms);
+/* Begins or extends the region's overload after a load rejection. */
+void gs_load_note(struct gs_policy *policy, struct gs_region *region, uint32_t delay_ms);
+/* Returns false if the budget allows no retry in the overloaded region. */
+bool gs_load_take_retry(struct gs_policy *policy, const struct gs_region *region);
+/* May set load.candidate after an attempt in the region that new calls use. `is_rejected` means a load rejection. */
+void gs_load_review(struct gs_policy *policy, const struct gs_region *region, bool is_rejected);
+/* Moves new calls to a region that has room. */
+void gs_load_prefer(struct gs_policy *policy, const struct gs_region *region);
+
 /* Returns the time for which the request asks the node to wait. */
 uint32_t gs_request_wait_ms(const struct gs_request *request);
 bool gs_request_is_take_or_done(const struct gs_request *request);
@@ -118,6 +150,9 @@ int gs_retry_begin(struct gs_policy *policy, struct gs_retry *retry, const struc
                    uint32_t timeout_ms, struct gs_text *key);
 /* Pins the call to the region in which an earlier call with its key was uncertain. gs_retry_begin does this too. */
 void gs_retry_recall(const struct gs_policy *policy, struct gs_retry *retry);
+/* Returns true if another call's answer about the heir serves this one. If `asks_heir` is then still set, no region
+ * decides the write yet. Requires `asks_heir`. */
+bool gs_retry_shares_answer(struct gs_retry *retry);
 /* Selects retry->region for the next attempt, and returns that attempt's timeout. */
 uint32_t gs_retry_choose(struct gs_policy *policy, struct gs_retry *retry);
 /* Sets retry->name for an attempt in retry->region, or `asks_name` and `preparing` if the name is not known yet. */

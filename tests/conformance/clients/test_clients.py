@@ -23,6 +23,7 @@ from driver import WAIT_SECONDS, Driver, build
 from support.forwarder import Network
 from heir_cases import HeirCalls
 from support.http_client import token
+from load_cases import Deadlines, Overload
 from lost_token_cases import LostTokens
 from maintenance_cases import BehindProxy, BehindRouter, MaintenanceCase  # noqa: F401
 from proxy import (Proxy, Response, Rules, apply_and_reply, delay, lose_request, lose_response, problem,
@@ -142,7 +143,7 @@ class Case(unittest.TestCase):
         self.assertEqual({name: call.result().get(name) for name in expected}, expected, call.outcome)
 
 
-class Calls(LostTokens):
+class Calls(Deadlines, LostTokens):
     """Sections 1 to 5, 8 and 9. These cases run on both transports."""
 
     def survive(self, *faults):
@@ -463,6 +464,10 @@ class HttpActions(ActionRetries, BalancerCalls, HeirCalls, RegionNames, Case):
 
 
 class WebSocketActions(ActionCalls, BalancerCalls, HeirCalls, Case):
+    pass
+
+
+class Overloads(Overload, Case):
     pass
 
 
