@@ -127,9 +127,9 @@ void gs_message_write_stored(const struct gs_stored_word *word, struct gs_buffer
     gs_write_uint(out, word->seq);
 }
 
-void gs_message_write_home(const struct gs_home_question *question, struct gs_buffer *out) {
+static void write_question(enum gs_message_kind kind, const struct gs_home_question *question, struct gs_buffer *out) {
     gs_write_array(out, question->borrows ? 6 : 5);
-    gs_write_uint(out, GS_MESSAGE_HOME);
+    gs_write_uint(out, kind);
     gs_write_bin(out, question->asker.bytes, GS_ORIGIN_SIZE);
     gs_write_uint(out, question->since_ms);
     gs_write_str(out, question->type.bytes, question->type.length);
@@ -137,6 +137,14 @@ void gs_message_write_home(const struct gs_home_question *question, struct gs_bu
     if (question->borrows) {
         gs_write_uint(out, 1);
     }
+}
+
+void gs_message_write_home(const struct gs_home_question *question, struct gs_buffer *out) {
+    write_question(GS_MESSAGE_HOME, question, out);
+}
+
+void gs_message_write_declined(const struct gs_home_question *question, struct gs_buffer *out) {
+    write_question(GS_MESSAGE_DECLINED, question, out);
 }
 
 void gs_message_write_head(const struct gs_head_word *word, struct gs_buffer *out) {

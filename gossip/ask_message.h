@@ -1,6 +1,6 @@
 /* The requests that regions send each other for a waiting client: for rights of a bounded counter, for confirmation
  * that events are on disk, and for the home of an aggregate. gossip/message.h uses these codecs. See gossip/FORMAT.md,
- * "Messages" 18, 19, 21 to 23 and 25. */
+ * "Messages" 18, 19, 21 to 23, 25 and 29. */
 #ifndef GS_GOSSIP_ASK_MESSAGE_H
 #define GS_GOSSIP_ASK_MESSAGE_H
 
@@ -26,7 +26,7 @@ struct gs_stored_word {
     uint64_t seq;
 };
 
-/* A request to become the home of an aggregate. */
+/* A request to become the home of an aggregate. The message that declines the request repeats it. */
 struct gs_home_question {
     gs_origin asker;
     uint64_t since_ms; /* The wall time of the client's request. */
@@ -82,6 +82,7 @@ int gs_lease_word_read(struct gs_reader *reader, uint32_t length, struct gs_leas
 void gs_message_write_rights(const struct gs_rights_question *question, struct gs_buffer *out);
 void gs_message_write_stored(const struct gs_stored_word *word, struct gs_buffer *out);
 void gs_message_write_home(const struct gs_home_question *question, struct gs_buffer *out);
+void gs_message_write_declined(const struct gs_home_question *question, struct gs_buffer *out);
 void gs_message_write_head(const struct gs_head_word *word, struct gs_buffer *out);
 void gs_message_write_owned(const struct gs_owned_word *word, struct gs_buffer *out);
 void gs_message_write_lease(const struct gs_lease_word *word, struct gs_buffer *out);

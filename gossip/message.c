@@ -216,6 +216,7 @@ static int read_body(struct gs_reader *reader, uint32_t length, struct gs_messag
     case GS_MESSAGE_STORED:
         return gs_stored_word_read(reader, length, &message->ask.stored);
     case GS_MESSAGE_HOME:
+    case GS_MESSAGE_DECLINED:
         return gs_home_question_read(reader, length, &message->ask.home);
     case GS_MESSAGE_LEASE:
         return gs_lease_word_read(reader, length, &message->ask.lease);

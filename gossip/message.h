@@ -38,7 +38,8 @@ enum gs_message_kind {
     GS_MESSAGE_DISMISSAL = 26, /* the receiver's key has ended */
     GS_MESSAGE_LOST = 27,      /* the lists of writes that suspensions have lost */
     GS_MESSAGE_LEVELS = 28,    /* the feature levels of the sender, and of the oldest peer that it admits */
-    GS_MESSAGE_NEWEST = GS_MESSAGE_LEVELS
+    GS_MESSAGE_DECLINED = 29,  /* a request for a home is declined, because its sender lags far behind */
+    GS_MESSAGE_NEWEST = GS_MESSAGE_DECLINED
 };
 
 /* Parts of an answer that may be on their way, or not stored, at a time; a vector that wants grants as many. */

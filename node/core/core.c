@@ -253,7 +253,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         error = error != 0 ? error : gs_paths_look(core, update);
         error = error != 0 ? error : gs_jobs_step(core, update);
         error = error != 0 ? error : gs_commands_step(core, update);
-        error = error != 0 ? error : gs_homes_serve(core);
+        error = error != 0 ? error : gs_homes_serve(core, update);
         error = error != 0 ? error : gs_follow_step(core);
         error = error != 0 ? error : gs_volatile_step(core, update);
         error = error != 0 ? error : gs_indexes_step(core, update);

@@ -92,6 +92,7 @@ core_lib = static_library(
     'home/follow.c',
     'home/follow_step.c',
     'home/gather.c',
+    'home/laggards.c',
     'home/loans.c',
     'home/moves.c',
     'home/newest.c',

@@ -82,6 +82,9 @@ static void encode(const struct gs_message *message, struct gs_buffer *out) {
     case GS_MESSAGE_LEASE:
         gs_message_write_lease(&message->ask.lease, out);
         break;
+    case GS_MESSAGE_DECLINED:
+        gs_message_write_declined(&message->ask.home, out);
+        break;
     case GS_MESSAGE_OWNED:
         gs_message_write_owned(&message->ask.owned, out);
         break;

@@ -53,6 +53,7 @@ const struct sim_floor sim_floors[SIM_CHECKS] = {
     [SIM_CHECK_HOME_LINE] = {"home-line", .percent = {0, 0, 0, 0, 0, 0, 70}},
     [SIM_CHECK_HOME_KEPT] = {"home-kept", .percent = {0, 0, 0, 0, 0, 0, 80}},
     [SIM_CHECK_HOME_SEEN] = {"home-seen", .percent = {0, 0, 0, 0, 0, 0, 80}},
+    [SIM_CHECK_HOME_LAG] = {"home-lag", .percent = {[KIND_HOMES] = 70}},
     /* test_expiry.c has worlds and floors of its own. */
     [SIM_CHECK_EXPIRED_UNSEEN] = {"expired-unseen", .has_own_worlds = true},
     [SIM_CHECK_EXPIRED_GONE] = {"expired-gone", .has_own_worlds = true},

@@ -8,7 +8,9 @@
 #include "tests/simulation/homes.h"
 
 #include "node/core/home/home.h"
+#include "node/core/home/laggards.h"
 #include "node/core/home/loans.h"
+#include "node/core/peers/relay.h"
 #include "node/core/storage.h"
 #include "node/core/write/write.h"
 #include "tests/simulation/checks.h"
@@ -27,6 +29,8 @@ enum {
     ROUND_MS = 10000,
     LAST_CALLS = 2 * ROUNDS * SIM_THINGS * 5,
     LOOK_MS = 50,
+    LAG_MS = 3000,    /* a node that lacks an event for this long lags far behind, at any simulated distance */
+    MOVE_MS = 20000,  /* the request for an operator's move may be served for this long */
     SPREAD_MS = 10000 /* until all have what was written */
 };
 
@@ -244,6 +248,9 @@ static void note_write(struct sim_world *world, const struct gs_write_result *re
     snprintf(made->why, sizeof made->why, "%s", result->problem.detail);
     if (result->error == GS_EDRAINING && world->plan.suspensions) {
         made->outcome = SIM_HOME_REFUSED;
+    } else if (result->error == GS_EOVERLOADED && result->home.region[0] != '\0' && made->kind != SIM_HOME_MOVE) {
+        made->outcome = SIM_HOME_REFUSED;
+        made->is_declined = true;
     } else if (result->error == GS_EHOME || (result->error == GS_EINVAL && made->kind == SIM_HOME_MOVE)) {
         made->outcome = SIM_HOME_REFUSED;
         made->starved = result->home.region[0] == '\0';
@@ -347,6 +354,67 @@ uint32_t sim_homes_holder(struct sim_world *world, uint32_t node, uint32_t thing
 
 static bool has_loans(const struct sim_world *world) {
     return world->plan.seed % 3 == 1;
+}
+
+static bool is_moved_to(const struct sim_world *world, uint32_t thing, uint32_t to) {
+    bool is_moved = false;
+    for (const struct sim_home_call *it = &world->homes->calls[world->homes->count];
+         !is_moved && it > world->homes->calls && world->now_ms < it->begun_ms + MOVE_MS; it--) {
+        is_moved = it->kind == SIM_HOME_MOVE && it->first == thing && (it->node == to || it->value == to);
+    }
+    return is_moved;
+}
+
+/* Returns why the node `to` may have received the home although it lags, or NULL. */
+static const char *excuse_lag(const struct sim_world *world, const struct gs_core *core, uint32_t thing, uint32_t to) {
+    const struct gs_peer_state *peer = gs_relay_peer(core, &world->nodes[to].keys.public_key);
+    if (is_moved_to(world, thing, to)) {
+        return "an operator moves the home";
+    }
+    if (world->plan.drains || world->plan.chains || world->plan.suspensions ||
+        (has_loans(world) && !world->homes->scripted)) {
+        return "the home may be drained or returned";
+    }
+    if (world->plan.clock_steps || world->plan.wrong_clocks) {
+        return "the holder's clock may have stepped";
+    }
+    if (world->homes->loss_ms[to] != 0 || world->disk_changes > 0 || world->copy != 0) {
+        return "the receiver may have lost what it confirmed";
+    }
+    return peer == NULL || peer->round_trip_ms + GS_HOME_LAG_MS >= LAG_MS ? "the round trip is very long" : NULL;
+}
+
+void sim_homes_check_lag(struct sim_world *world, const struct sim_node *node) {
+    if (world->homes == NULL || node->core == NULL) {
+        return;
+    }
+    const struct gs_core *core = node->core;
+    struct sim_home_past *past = &world->homes->past[node->index];
+    const struct gs_head *stored = gs_vector_find(&core->log.stored, &core->origins.self->origin);
+    if (stored != NULL && world->now_ms >= past->newer_ms + LAG_MS) {
+        *past = (struct sim_home_past){past->newer, *stored, world->now_ms, past->went};
+    }
+    const bool may_judge =
+        core->homes->went > past->went && gs_origin_equal(&past->older.origin, &core->origins.self->origin);
+    past->went = core->homes->went;
+    for (uint32_t i = 0; may_judge && i < SIM_THINGS; i++) {
+        const struct gs_slice id = gs_slice_make(&ids[i], 1);
+        const struct gs_cell *cell = gs_cell_find(core, type, id);
+        const uint64_t name = gs_home_name(type, id);
+        const struct gs_home_moves *moves = &core->homes->moves[name % GS_HOME_MOVES_KEPT];
+        const bool is_in_use = cell != NULL && gs_hlc_ms(cell->updated) + GS_HOME_IN_USE_MS > core->now_ms;
+        const uint32_t to = is_in_use && moves->name == name && moves->went_mono_ms == core->mono_ms
+                                ? sim_homes_holder(world, node->index, i)
+                                : UINT32_MAX;
+        if (to >= world->plan.nodes) {
+            continue;
+        }
+        const bool lags = !sim_disk_has(&world->nodes[to].disk, &past->older);
+        if (sim_judges(world, SIM_CHECK_HOME_LAG, lags ? excuse_lag(world, core, i, to) : NULL) && lags) {
+            sim_fail(world, "home-lag: node %u gives thing %u, which is in use, to node %u, which lags far behind",
+                     node->index, i, to);
+        }
+    }
 }
 
 static struct sim_home_call draw_call(struct sim_world *world, const struct sim_node *node) {

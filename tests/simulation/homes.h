@@ -59,6 +59,7 @@ struct sim_home_call {
     /* The reason why the other regions may already have ended the incarnation that decided this call, or NULL. */
     const char *overruled;
     char why[GS_PROBLEM_DETAIL_MAX]; /* the reason why the call was rejected */
+    bool is_declined;                /* the call was rejected because its region lags far behind */
     bool starved;                    /* the call was rejected although all regions that it waited for responded */
 };
 
@@ -69,7 +70,12 @@ struct sim_homes {
     bool joined;
     uint32_t count; /* calls are numbered from 1 to this */
     struct sim_home_call calls[SIM_HOME_CALLS_MAX + 1];
-    uint32_t told[SIM_THINGS];       /* each register's value in the most recent response */
+    uint32_t told[SIM_THINGS]; /* each register's value in the most recent response */
+    /* For the check "home-lag": each node's last stored event at two times, and its count of outgoing transfers. */
+    struct sim_home_past {
+        struct gs_head older, newer;
+        uint64_t newer_ms, went;
+    } past[SIM_NODES_MAX + 1];
     uint64_t loss_ms[SIM_NODES_MAX]; /* The time at which each node's disk last lost data, or 0 if it never did. */
 };
 
@@ -82,6 +88,8 @@ const struct sim_home_call *sim_homes_call(struct sim_world *world, struct sim_n
 /* Returns the node whose region `node` records as the home of a thing, or UINT32_MAX if there is none or it is on loan.
  */
 uint32_t sim_homes_holder(struct sim_world *world, uint32_t node, uint32_t thing);
+/* Call after each step. Checks that no home in use went to a node that lacks what the holder stored long ago. */
+void sim_homes_check_lag(struct sim_world *world, const struct sim_node *node);
 /* Validates all calls against the node's log, on which all nodes must agree. */
 void sim_homes_judge(struct sim_world *world, const struct sim_node *node);
 

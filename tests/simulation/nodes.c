@@ -4,6 +4,7 @@
 #include "tests/simulation/checks.h"
 #include "tests/simulation/dials.h"
 #include "tests/simulation/drains.h"
+#include "tests/simulation/homes.h"
 #include "tests/simulation/items.h"
 #include "tests/simulation/options.h"
 #include "tests/simulation/rows.h"
@@ -460,6 +461,7 @@ uint32_t sim_node_step(struct sim_world *world, struct sim_node *node, struct gs
     }
     sim_check_memory(world, node, update.broken);
     sim_catch_up_check(world, node, event);
+    sim_homes_check_lag(world, node);
     sim_witness_note(world, node, update.has_commit);
     if (update.halt && sim_has_standbys(world, node)) {
         sim_fail(world, "yields: the active process of node %u is stopped by one that it replaced", node->index);

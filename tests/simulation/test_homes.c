@@ -1,6 +1,7 @@
 /* Homes in worlds without random faults: how long things take, which only virtual time can say exactly. */
 #include "node/core/closing/closing.h"
 #include "node/core/home/home.h"
+#include "node/core/home/laggards.h"
 #include "node/core/state/expiry.h"
 #include "node/core/storage.h"
 #include "node/core/waits/waits.h"
@@ -771,6 +772,131 @@ static void test_the_home_of_a_retired_borrower_returns(void **state) {
     assert_int_equal(sim_homes_holder(world, 1, 0), 0);
 }
 
+/* Node 0 writes the first aggregate every 200 ms, and never waits. */
+static void play(struct sim_world *world, uint64_t for_ms) {
+    for (const uint64_t end_ms = world->now_ms + for_ms; world->now_ms < end_ms;) {
+        assert_in_range(write_at(world, 0), 1, 2);
+    }
+}
+
+/* From now on, each commit of node 1 takes 20 s. */
+static void slow_down(struct sim_world *world) {
+    write_at(world, 0);
+    world->nodes[1].slow_disk_ms = 20000;
+}
+
+/* Node 1 then requests homes whatever its store does, as release 0.7 would. */
+static void hide_backlog(struct sim_world *world) {
+    world->nodes[1].core->log.sealed_mono_ms = world->now_ms;
+}
+
+static void test_a_slow_store_takes_no_home_that_is_in_use(void **state) {
+    struct sim_world *world = *state;
+    slow_down(world);
+    play(world, 1500);
+    const struct sim_home_call *strays[] = {begin(world, 1, SIM_HOME_SET, 0), borrow(world, 1, 1)};
+    play(world, 1000);
+    for (size_t i = 0; i < 2; i++) {
+        assert_in_range(finish(world, strays[i], SIM_HOME_REFUSED), 0, 20);
+        assert_true(strays[i]->is_declined);
+    }
+    assert_int_equal(world->nodes[1].core->homes->refused, 0);
+
+    world->nodes[1].slow_disk_ms = 0;
+    play(world, 20000);
+    assert_in_range(write_at(world, 1), 2 * FAR_MS, 2 * FAR_MS + 10);
+}
+
+static void test_the_holder_declines_a_region_that_lags(void **state) {
+    struct sim_world *world = *state;
+    slow_down(world);
+    play(world, 7000);
+    for (uint64_t round = 0; round < 2; round++) { /* the second request finds the confirmation overdue */
+        hide_backlog(world);
+        const struct sim_home_call *stray = round == 0 ? begin(world, 1, SIM_HOME_SET, 0) : borrow(world, 1, 1);
+        while (stray->command != NULL) {
+            hide_backlog(world);
+            play(world, 1);
+        }
+        assert_in_range(finish(world, stray, SIM_HOME_REFUSED), 2 * FAR_MS,
+                        (round == 0 ? GS_HOME_LAG_MS : 0) + 4 * FAR_MS + 20);
+        assert_true(stray->is_declined);
+    }
+    assert_in_range(write_at(world, 2), 2 * FAR_MS, 2 * FAR_MS + 10);
+}
+
+/* The burst is only a moment old, so its size must reveal the lag. */
+static void test_a_fresh_backlog_counts(void **state) {
+    struct sim_world *world = *state;
+    slow_down(world);
+    const struct sim_home_call burst = {
+        .kind = SIM_HOME_SET, .first = 1, .count = 1, .batch_of = {.events = 4, .ballast = 100000}};
+    finish(world, sim_homes_call(world, &world->nodes[2], &burst, 0), SIM_HOME_WRITTEN);
+    sim_run(world, 2 * FAR_MS);
+    const struct sim_home_call *stray = begin(world, 1, SIM_HOME_SET, 0);
+    play(world, 2000);
+    assert_in_range(finish(world, stray, SIM_HOME_REFUSED), 1, GS_HOME_LAG_MS + 30);
+}
+
+static void test_a_long_wait_outlasts_the_lag(void **state) {
+    struct sim_world *world = *state;
+    slow_down(world);
+    world->nodes[1].slow_disk_ms = 5000;
+    play(world, 2000);
+    world->nodes[1].slow_disk_ms = 0;
+    const struct sim_home_call *patient =
+        sim_homes_call(world, &world->nodes[1], &(struct sim_home_call){.kind = SIM_HOME_SET, .count = 1}, 6000);
+    play(world, 2500);
+    finish(world, patient, SIM_HOME_WRITTEN);
+}
+
+static void test_an_idle_home_moves_to_a_region_that_lags(void **state) {
+    struct sim_world *world = *state;
+    slow_down(world);
+    write_at(world, 0);
+    sim_run(world, GS_HOME_IN_USE_MS + 9500); /* the clocks differ */
+    begin(world, 1, SIM_HOME_SET, 0);
+    sim_run(world, 4 * FAR_MS);
+    assert_int_equal(sim_homes_holder(world, 0, 0), 1);
+}
+
+static void test_an_operator_takes_a_home_to_a_region_that_lags(void **state) {
+    struct sim_world *world = *state;
+    slow_down(world);
+    play(world, 3000);
+    begin(world, 1, SIM_HOME_MOVE, 2);
+    sim_run(world, 4 * FAR_MS);
+    assert_int_equal(sim_homes_holder(world, 0, 0), 1);
+}
+
+static void test_a_loan_returns_to_a_region_that_lags(void **state) {
+    struct sim_world *world = *state;
+    write_at(world, 1);
+    const struct sim_home_call *loan = borrow(world, 0, 1);
+    sim_run(world, FAR_MS + 5);
+    world->nodes[1].slow_disk_ms = 20000;
+    finish(world, loan, SIM_HOME_WRITTEN);
+    assert_int_equal(sim_homes_holder(world, 0, 0), 1);
+}
+
+/* Megabytes are always in flight to the distant region, which stores them quickly. */
+static void test_a_distant_region_does_not_lag(void **state) {
+    enum { OCEAN_MS = 300 };
+    struct sim_world *world = *state;
+    const struct sim_home_call busy = {
+        .kind = SIM_HOME_SET, .first = 1, .count = 1, .batch_of = {.events = 1, .ballast = 150000}};
+    const struct sim_home_call *far = NULL;
+    write_at(world, 0);
+    set_distance(world, OCEAN_MS);
+    sim_run(world, 2000);
+    for (uint32_t i = 0; i < 40; i++) {
+        sim_homes_call(world, &world->nodes[0], &busy, 0);
+        sim_run(world, 50);
+        far = i == 24 ? begin(world, 1, SIM_HOME_SET, 0) : far;
+    }
+    assert_in_range(finish(world, far, SIM_HOME_WRITTEN), 2 * OCEAN_MS, 2 * OCEAN_MS + 20);
+}
+
 #define SCENE(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
 
 int main(void) {
@@ -813,6 +939,14 @@ int main(void) {
         SCENE(test_a_write_that_does_not_borrow_keeps_a_borrowed_home),
         SCENE(test_borrowers_take_turns),
         SCENE(test_the_home_of_a_retired_borrower_returns),
+        SCENE(test_a_slow_store_takes_no_home_that_is_in_use),
+        SCENE(test_the_holder_declines_a_region_that_lags),
+        SCENE(test_a_fresh_backlog_counts),
+        SCENE(test_a_long_wait_outlasts_the_lag),
+        SCENE(test_an_idle_home_moves_to_a_region_that_lags),
+        SCENE(test_an_operator_takes_a_home_to_a_region_that_lags),
+        SCENE(test_a_loan_returns_to_a_region_that_lags),
+        SCENE(test_a_distant_region_does_not_lag),
         SCENE(test_a_retired_region_rests),
         SCENE(test_a_retired_region_still_knows_what_is_overruled),
         cmocka_unit_test_setup_teardown(test_who_has_stopped_stays_so, open_plain, close_world),

@@ -186,6 +186,11 @@ static struct gs_buffer make_message(int kind) {
         gs_message_write_lease(
             &(struct gs_lease_word){.asks = true, .seq = 7, .until_mono_ms = 9000, .until_ms = 70000}, &out);
         break;
+    case GS_MESSAGE_DECLINED:
+        gs_message_write_declined(
+            &(struct gs_home_question){.since_ms = 9, .type = gs_slice_make("sword", 5), .id = gs_slice_make("7", 1)},
+            &out);
+        break;
     case GS_MESSAGE_OWNED:
         gs_message_write_owned(&(struct gs_owned_word){.type = gs_slice_make("sword", 5), .round = 2}, &out);
         break;
@@ -275,6 +280,9 @@ static void write_again(const struct gs_message *message, struct gs_buffer *out)
         return;
     case GS_MESSAGE_LEASE:
         gs_message_write_lease(&message->ask.lease, out);
+        return;
+    case GS_MESSAGE_DECLINED:
+        gs_message_write_declined(&message->ask.home, out);
         return;
     case GS_MESSAGE_OWNED:
         gs_message_write_owned(&message->ask.owned, out);

@@ -6,6 +6,7 @@
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
+#include "node/core/home/laggards.h"
 #include "node/core/home/loans.h"
 #include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
@@ -23,7 +24,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { HLC_TEXT_SIZE = 25, NAME_SHOWN = 40, NEXT_GROUP_MS = 1 };
+enum { HLC_TEXT_SIZE = 25, NAME_SHOWN = 40, NEXT_GROUP_MS = 1, BACKLOG_RETRY_MS = 10 };
 
 /* The home of one aggregate that a write changes. */
 struct home {
@@ -31,9 +32,10 @@ struct home {
     const struct gs_write_change *change;
     const struct gs_origin_state *holder; /* the origin to request it from; NULL: no request is needed */
     bool here;
-    bool away;     /* the home is unavailable now */
-    bool gone;     /* the home is not expected to become available soon */
-    char why[160]; /* why the home is missing, for the error message */
+    bool is_declined; /* the home is in use, and this region lags far behind (laggards.h) */
+    bool away;        /* the home is unavailable now */
+    bool gone;        /* the home is not expected to become available soon */
+    char why[160];    /* why the home is missing, for the error message */
     struct gs_home_shown shown;
     uint64_t patience_mono_ms; /* the end of the wait for a silent or unreachable holder */
 };
@@ -148,6 +150,21 @@ static int settle(const struct gathering *gathering, struct home *home) {
     return error == GS_EBUSY || error == GS_EINVAL ? 0 : error;
 }
 
+static bool is_operators_move(const struct home *home) {
+    struct gs_slice type;
+    return gs_home_names(home->change->aggregate_type, &type);
+}
+
+static void check_lag(const struct gathering *gathering, struct home *home) {
+    home->is_declined = !home->away && home->why[0] == '\0' && !is_operators_move(home) &&
+                        gs_laggard_is_declined(gathering->core, gathering->command, gs_home_name(home->type, home->id));
+    if (home->is_declined) {
+        home->shown = gs_home_show_unreachable(gathering->core, home->holder);
+        snprintf(home->why, sizeof home->why, "it is in use in its home %s, and this region lags far behind that one",
+                 home->holder->region);
+    }
+}
+
 static int locate_home(struct gathering *gathering, struct home *home) {
     struct gs_core *core = gathering->core;
     uint64_t since = gathering->command->progress.write.home_mono_ms;
@@ -182,6 +199,7 @@ static int locate_home(struct gathering *gathering, struct home *home) {
     gs_loan_note_missed(core, home->type, home->id);
     if (gs_registry_is_present(core, holder)) {
         check_holder(gathering, holder, home);
+        check_lag(gathering, home);
     } else {
         home->away = holder->closed == 0;
         if (home->away) {
@@ -193,9 +211,13 @@ static int locate_home(struct gathering *gathering, struct home *home) {
     return 0;
 }
 
-/* An unreachable holder may return shortly, because a broken link is reconnected at once. */
-static bool may_come(const struct gs_core *core, const struct home *home) {
-    return !home->away || (!home->gone && core->mono_ms < home->patience_mono_ms);
+/* An unreachable holder may return shortly, because a broken link is reconnected at once. A client that has asked
+ * for a long wait gives this region the time to catch up. */
+static bool may_come(const struct gathering *gathering, const struct home *home) {
+    if (home->is_declined) {
+        return gathering->command->wait_ms > GS_HOME_WAIT_MS;
+    }
+    return !home->away || (!home->gone && gathering->core->mono_ms < home->patience_mono_ms);
 }
 
 bool gs_homes_may_wait(const struct gs_core *core, const struct gs_command *command) {
@@ -219,11 +241,11 @@ static void reject(struct gathering *gathering, uint32_t index, const struct hom
                "fewer aggregates";
     }
     gathering->refused = true;
-    gathering->core->homes->refused++;
-    result->error = GS_EHOME;
+    gathering->core->homes->refused += home->is_declined ? 0 : 1;
+    result->error = home->is_declined ? GS_EOVERLOADED : GS_EHOME;
     result->home = home->shown;
-    result->awaits_failover = gs_failover_is_expected(gathering->core);
-    gs_problem_set(&result->problem, GS_EHOME, "", "%.*s/%.*s was not changed: %s",
+    result->awaits_failover = !home->is_declined && gs_failover_is_expected(gathering->core);
+    gs_problem_set(&result->problem, result->error, "", "%.*s/%.*s was not changed: %s",
                    home->type.length < NAME_SHOWN ? (int)home->type.length : NAME_SHOWN, (const char *)home->type.bytes,
                    home->id.length < NAME_SHOWN ? (int)home->id.length : NAME_SHOWN, (const char *)home->id.bytes,
                    home->why[0] != '\0' ? home->why : busy);
@@ -288,7 +310,7 @@ static int locate_homes(struct gathering *gathering, uint32_t index) {
         }
         error = locate_home(gathering, &home);
         if (error == 0 && !home.here &&
-            !(may_come(gathering->core, &home) && may_wait(gathering->core, gathering->command))) {
+            !(may_come(gathering, &home) && may_wait(gathering->core, gathering->command))) {
             reject(gathering, index, &home);
         } else if (error == 0 && !home.here) {
             count_missing(gathering, &home, index, i);
@@ -299,9 +321,9 @@ static int locate_homes(struct gathering *gathering, uint32_t index) {
 
 /* A home that moves often could always leave before the request arrives. The request then goes to all peers, so that
  * the next holder already has it. */
-static int ask(const struct gathering *gathering, const struct home *home, struct gs_update *update) {
+static int ask(struct gathering *gathering, const struct home *home, struct gs_update *update) {
     struct gs_core *core = gathering->core;
-    const struct gs_peer_state *holder = gs_relay_peer(core, &home->holder->key); /* NULL while the link reconnects */
+    struct gs_peer_state *holder = gs_relay_peer(core, &home->holder->key); /* NULL while the link reconnects */
     uint64_t name = gs_home_name(home->type, home->id);
     struct gs_home_need *need = gs_home_need_find(gathering->command, name);
     uint64_t mark = mark_of(core, home);
@@ -312,16 +334,24 @@ static int ask(const struct gathering *gathering, const struct home *home, struc
         gs_homes_comes_first(core, name, &core->origins.self->origin, gathering->command->progress.write.since_ms)) {
         return 0; /* an older local write requests it; duplicates from many batches would fill the links */
     }
+    const bool is_move = is_operators_move(home);
+    if (!is_move && gs_laggard_defers(core, home->type, home->id, need)) {
+        const uint64_t retry_mono_ms =
+            core->mono_ms + (is_large(gathering->command) ? GS_WAIT_RETRY_MS : BACKLOG_RETRY_MS);
+        gathering->look_mono_ms = retry_mono_ms < gathering->look_mono_ms ? retry_mono_ms : gathering->look_mono_ms;
+        return 0;
+    }
     need->asked = mark;
     need->asked_of = home->holder->origin;
     const bool borrows = gs_loan_is_wanted(core, gathering->command, home->change);
     bool all = gs_home_is_on_the_move(core, name);
     const struct gs_home_question question = {.asker = core->origins.self->origin,
-                                              .since_ms = gathering->command->progress.write.since_ms,
+                                              .since_ms = is_move ? GS_HOME_OPERATOR_SINCE_MS
+                                                                  : gathering->command->progress.write.since_ms,
                                               .type = home->type,
                                               .id = home->id,
                                               .borrows = borrows};
-    int error = 0;
+    int error = holder != NULL ? gs_laggard_confirm(core, holder, &home->holder->origin, update) : 0;
     for (uint32_t i = 0; i < gs_relay_peer_count(core) && error == 0; i++) {
         struct gs_peer_state *peer = gs_relay_peer_at(core, i);
         if (peer == holder || all) {

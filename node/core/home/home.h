@@ -7,11 +7,12 @@
  *
  * A write that arrives in another region waits while that region acquires the home, and is then validated and executed
  * there like any other write (gather.c). A home therefore moves to where it is used. The holder transfers it as soon as
- * it is requested (serve.c), with two exceptions:
+ * it is requested (serve.c), with three exceptions:
  *   - An older local write needs it. Of two writes that need the same homes, the older one gets all of them first,
  *     which prevents starvation and deadlock.
  *   - Two regions contend for it. It then stays in each for GS_HOME_STAY_MS, doubled up to two times, and the writes
  *     that queue up meanwhile are executed together.
+ *   - It is in use, and the requester lags far behind (laggards.h).
  *
  * A write can also borrow a home, which then returns (loans.h).
  *
@@ -98,6 +99,9 @@ struct gs_home_need {
     uint32_t last_write; /* the index of the command's last write that needs this home */
     uint64_t asked;      /* encodes the home record's version when the home was requested, or 0 if it was not */
     gs_origin asked_of;
+    /* For laggards.h: the commit of this node for which the request waits, or 0, and since when. */
+    uint64_t backlog_group, backlog_mono_ms;
+    uint64_t declined_until_mono_ms;
 };
 
 /* A deleted aggregate whose home is this region. */
@@ -188,7 +192,7 @@ uint64_t gs_home_name(struct gs_slice type, struct gs_slice id);
 
 /* gather.c acquires the homes that a write needs. */
 /* The gate (enum gs_gate) that passes if this region holds the homes for the writes in [first, end). Otherwise it
- * requests them and those of the later writes, or rejects one write with GS_EHOME. */
+ * requests them and those of the later writes, or rejects one write with GS_EHOME or GS_EOVERLOADED. */
 int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
                     struct gs_update *update);
 /* True if a command that waits for many homes can keep waiting without checking them all in gs_homes_gather. The
@@ -249,7 +253,7 @@ int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_
 /* asked.c records other regions' requests for homes. */
 int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_home_question *question);
 /* Schedules a new check of the peers' requests for an aggregate's home, after that home has changed. `given_to` is the
- * origin to which the home was transferred, or NULL. That origin's request ends. */
+ * origin to which the home was transferred or declined, or NULL. That origin's request ends. */
 void gs_home_changed(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *given_to);
 void gs_homes_close(struct gs_core *core);
 
@@ -291,7 +295,7 @@ int gs_home_end(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* serve.c transfers homes to the regions that have requested them. */
 /* Transfers the homes that peers have requested and that are free to move. Runs after the waiting local commands have
  * been retried. Returns 0 or an error that is fatal to the core. */
-int gs_homes_serve(struct gs_core *core);
+int gs_homes_serve(struct gs_core *core, struct gs_update *update);
 
 /* tick.c does the periodic work for homes. */
 /* Advances each type's switch to homes, and releases the homes of deleted aggregates. Returns 0 or an error that is

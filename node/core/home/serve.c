@@ -2,6 +2,7 @@
 #include "node/core/drain/drain.h"
 #include "node/core/home/asked.h"
 #include "node/core/home/home.h"
+#include "node/core/home/laggards.h"
 #include "node/core/home/loans.h"
 #include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
@@ -104,7 +105,7 @@ static int transfer(struct gs_core *core, const struct gs_home_wanted *wanted, c
 }
 
 /* Transfers a home that has an open request or is on loan, if possible. Returns the same errors as find_holder. */
-static int serve(struct gs_core *core, struct gs_home_wanted *wanted) {
+static int serve(struct gs_core *core, struct gs_home_wanted *wanted, struct gs_update *update) {
     static const struct gs_home_ask loan = {.since_ms = UINT64_MAX}; /* every local write precedes the return */
     const struct gs_origin_state *holder = NULL;
     int error = find_holder(core, wanted, &holder);
@@ -132,7 +133,12 @@ static int serve(struct gs_core *core, struct gs_home_wanted *wanted) {
         wanted->kept_from = first;
         return 0;
     }
-    return transfer(core, wanted, first);
+    error = is_lent(wanted) ? 0 : gs_laggard_admit(core, type_of(wanted), id_of(wanted), first, update);
+    if (error == GS_EOVERLOADED) { /* the request ends, and the next one has its turn */
+        gs_home_changed(core, type_of(wanted), id_of(wanted), &first->asker);
+        return 0;
+    }
+    return error != 0 ? error : transfer(core, wanted, first);
 }
 
 /* Queues the homes whose retry time has come, and those that no local write blocks any more. */
@@ -151,7 +157,7 @@ static void find_due(struct gs_core *core) {
     asked->line_moved = false;
 }
 
-int gs_homes_serve(struct gs_core *core) {
+int gs_homes_serve(struct gs_core *core, struct gs_update *update) {
     struct gs_homes_asked *asked = &core->homes->asked;
     if (asked->count == 0 || !gs_writer_may(core, GS_WRITER_HOMES)) {
         return 0;
@@ -169,7 +175,7 @@ int gs_homes_serve(struct gs_core *core) {
             continue;
         }
         schedule_retry(asked, wanted, ((core->mono_ms + GS_HOME_ASK_MS) / SWEEP_MS + 1) * SWEEP_MS);
-        int error = serve(core, wanted);
+        int error = serve(core, wanted, update);
         if (error != 0) {
             schedule_retry(asked, wanted, core->mono_ms + BUSY_MS + asked->count / TRIES_A_MS);
         }

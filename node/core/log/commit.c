@@ -48,6 +48,7 @@ int gs_group_seal(struct gs_core *core, struct gs_update *update) {
     core->log.flight = *group;
     core->log.in_flight = true;
     core->log.sealed_mono_ms = core->mono_ms;
+    core->log.sealed_bytes = commit->records.length;
     core->log.open = (struct gs_group){.number = core->log.flight.number + 1};
     core->log.position += core->log.flight.record_count;
     for (uint32_t i = 0; i < core->log.flight.touched_count; i++) {

@@ -43,6 +43,7 @@ struct gs_groups {
     bool records_priors;
     bool may_share;          /* see gs_sharing_allow */
     uint64_t sealed_mono_ms; /* when the last commit was passed to the store */
+    size_t sealed_bytes;     /* the size of its records */
     uint64_t stored_group;   /* the number of the newest stored commit */
     struct gs_vector stored; /* the version vector of the events that the store has committed */
     uint64_t position;       /* the log position of the last record that was passed to the store or recovered from it */

@@ -85,7 +85,11 @@ struct gs_peer_state {
         uint64_t cause, mono_ms;
         bool is_lasting;
     } failure;
-    uint64_t asked_seq;         /* the last local event for which this node has requested a storage confirmation */
+    uint64_t asked_seq; /* the last local event for which this node has requested a storage confirmation */
+    /* The last confirmation that this node has requested before transferring a home, and when (home/laggards.h). */
+    struct gs_stored_word awaited;
+    uint64_t awaited_mono_ms;
+    uint64_t volunteered_seq;   /* the peer's last event that this node has confirmed with a request for a home */
     uint64_t transfers_mono_ms; /* when the current interval of the rate limit on rights transfers began */
     uint32_t transfers;         /* the number of rights transfers to the peer since `transfers_mono_ms` */
     uint64_t forks_mono_ms;     /* when this node last sent fork proofs to the peer */

@@ -15,6 +15,7 @@
 #include "node/core/forks/lost_copies.h"
 #include "node/core/forks/old_deps.h"
 #include "node/core/home/home.h"
+#include "node/core/home/laggards.h"
 #include "node/core/identity/catch_up.h"
 #include "node/core/identity/instances.h"
 #include "node/core/identity/start.h"
@@ -412,6 +413,9 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
         return gs_elsewhere_message(core, peer, &message->ask.stored, update);
     case GS_MESSAGE_HOME:
         return gs_home_asked(core, peer, &message->ask.home);
+    case GS_MESSAGE_DECLINED:
+        gs_laggard_note_declined(core, &message->ask.home);
+        break;
     case GS_MESSAGE_OWNED:
         return gs_homes_told(core, &message->ask.owned);
     case GS_MESSAGE_HEAD:
@@ -463,6 +467,7 @@ static int take_relayed(struct gs_core *core, struct gs_peer_state *peer, struct
     case GS_MESSAGE_RIGHTS:
     case GS_MESSAGE_STORED:
     case GS_MESSAGE_HOME:
+    case GS_MESSAGE_DECLINED:
     case GS_MESSAGE_HEAD:
     case GS_MESSAGE_LEASE:
         return take(core, peer, message, update);

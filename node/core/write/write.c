@@ -529,7 +529,8 @@ int gs_write_close_results(struct gs_core *core, struct gs_command *command) {
         if (result->at_home) {
             gs_loans_note_result(core, &command->request.write.writes[i], result->error);
         }
-        if (result->replayed || result->error != 0) {
+        /* A region that lags must reject at once, and that rejection shows no state. */
+        if (result->replayed || (result->error != 0 && result->error != GS_EOVERLOADED)) {
             wait_for_shown(core, &command->request.write.writes[i], &command->progress.write.group);
         }
     }

@@ -244,7 +244,8 @@ void gs_request_name_homes(struct gs_request *request, const struct gs_command *
     for (uint32_t i = 0; command->error == 0 && i < command->request.write.count; i++) {
         const struct gs_write_result *result = &command->result.write.items[i];
         const char *region = result->home.region[0] != '\0' ? result->home.region : request->service->region;
-        if (!result->at_home || result->error == GS_EHOME || is_named(request->homes, region)) {
+        if (!result->at_home || result->error == GS_EHOME || result->error == GS_EOVERLOADED ||
+            is_named(request->homes, region)) {
             continue;
         }
         struct gs_buffer list = {0};

@@ -427,7 +427,7 @@ int gs_write_result_fault(struct gs_request *request, const struct gs_write_resu
     fault->problem.code = result->error;
     fault->has_current_version = result->has_current_version;
     fault->current_version = result->current_version;
-    if (result->error == GS_EHOME) {
+    if (result->error == GS_EHOME || result->error == GS_EOVERLOADED) {
         fault->home = result->home;
     }
     fault->is_unreachable = result->is_unreachable;

@@ -100,7 +100,7 @@ Problem:
       additionalProperties: {$ref: "#/components/schemas/Count"}
     home:
       type: object
-      description: The owner region that could not be reached. Returned with 503 `home_unreachable`, if it is known.
+      description: The owner region that could not be reached, with 503 `home_unreachable`, or that this region lags far behind, with 503 `overloaded`.
       additionalProperties: false
       required: [region]
       properties:
