@@ -18,8 +18,9 @@ const (
 	attemptTimeout   = 5 * time.Second // in addition to the request's wait
 	maxResponseBytes = 256 << 20       // of an HTTP body or a WebSocket message
 	regionHeader     = "Idempotency-Region"
-	askHeirAfter     = time.Second // most uncertain writes are settled earlier, without asking another region
-	askHeirTimeout   = 2 * time.Second
+	askHeirAfter     = time.Second      // most uncertain writes are settled earlier, without asking another region
+	questionTimeout  = 2 * time.Second  // of a question for an heir or for room
+	answerLifetime   = time.Second      // for how long an answer about the heir serves other calls
 	failedOverPause  = 30 * time.Second // the suspension of a region that the other regions cannot reach either
 )
 
@@ -47,6 +48,7 @@ type attempt struct {
 	retryAfter time.Duration
 	token      string // the access token that was sent
 	isRepaired bool   // the causal token covered lost writes, and was replaced
+	isLoad     bool   // the response is a load rejection
 }
 
 func classOf(problem *Problem) (_ class, suspends bool) {
@@ -85,15 +87,42 @@ var emptyRead = &request{
 // askName is like emptyRead, but uses HTTP, and only the Idempotency-Region of its response counts.
 var askName = &request{method: "POST", path: "/state/read", body: emptyRead.body, reads: true, asksName: true}
 
+// heirAnswer is a result of askForHeir.
+type heirAnswer struct {
+	name    string
+	decider *region
+	at      time.Time
+}
+
 // findDecider returns the region that decides an uncertain write of pinned for this name, or nil if none does yet.
-func (c *Client) findDecider(ctx context.Context, pinned *region, name string, deadline time.Time) *region {
+// Calls share the question, but use only an answer that has arrived after since.
+func (c *Client) findDecider(ctx context.Context, pinned *region, name string, since, deadline time.Time) *region {
+	turn, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	select {
+	case pinned.asking <- struct{}{}:
+		defer func() { <-pinned.asking }()
+	case <-turn.Done():
+		return nil
+	}
+	if a := pinned.answer; a.name == name && a.at.After(since) && time.Since(a.at) < answerLifetime {
+		return a.decider
+	}
+	decider := c.askForHeir(ctx, pinned, name, deadline)
+	if ctx.Err() == nil && time.Now().Before(deadline) { // This call did not cut the question short.
+		pinned.answer = heirAnswer{name, decider, time.Now()}
+	}
+	return decider
+}
+
+func (c *Client) askForHeir(ctx context.Context, pinned *region, name string, deadline time.Time) *region {
 	ask, decider := *askName, pinned
 	ask.regionName = name
 	for _, other := range c.regions {
 		if other == pinned {
 			continue
 		}
-		asking, cancel := context.WithTimeout(ctx, askHeirTimeout)
+		asking, cancel := context.WithTimeout(ctx, questionTimeout)
 		a := c.exchange(asking, other, &ask, "", 0, deadline)
 		cancel()
 		if a.class != final {
@@ -185,7 +214,7 @@ func (c *Client) exchange(
 	}
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	headers := make(map[string]string, len(r.headers)+2)
+	headers := make(map[string]string, len(r.headers)+3)
 	if r.regionName != "" {
 		headers[regionHeader] = r.regionName
 	}
@@ -205,11 +234,14 @@ func (c *Client) exchange(
 		return a
 	}
 	sent := false
+	deadline, _ = ctx.Deadline() // The caller's context may end earlier.
 	if s != nil {
+		addDeadline(headers, r, deadline)
 		a.response, sent, a.err = s.request(ctx, r, headers, a.token)
 	}
 	if s == nil || (!sent && ctx.Err() == nil) {
 		s = nil
+		addDeadline(headers, r, deadline)
 		a.response, sent, a.err = c.requestOverHTTP(ctx, region, r, headers, a.token)
 		if a.err != nil && sent && ctx.Err() != context.Canceled {
 			region.http.CloseIdleConnections() // They are probably dead too, and each would cost an attempt.
@@ -224,7 +256,8 @@ func (c *Client) exchange(
 		}
 		// A socket that ends suspends its region itself.
 		timedOut := ctx.Err() == context.DeadlineExceeded && time.Since(began) > r.wait
-		if timedOut || (ctx.Err() == nil && s == nil) {
+		isExcused := sent && c.load.isOverloaded(region)
+		if !isExcused && (timedOut || (ctx.Err() == nil && s == nil)) {
 			region.suspend(began, 0)
 		}
 		return a
@@ -248,13 +281,14 @@ func (c *Client) exchange(
 		problem := problemOf(a.response.Status, a.response.Body)
 		a.err, a.retryAfter = problem, retryAfterOf(a.response.Header)
 		a.class, suspends = classOf(problem)
+		c.noteLoad(region, problem, &a)
 	} else if r.reads && r != discovery {
 		a.err = c.checkShard(a.response.Header)
 	}
 	if a.class == final && r != discovery && c.isMisrouted(a.err, a.response.Header) {
 		return c.rediscover(ctx, region, began)
 	}
-	if suspends {
+	if suspends && !a.isLoad {
 		region.suspend(began, a.retryAfter)
 	} else if a.class == final {
 		region.resume()

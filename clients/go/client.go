@@ -53,6 +53,7 @@ type Client struct {
 	dialer       websocket.Dialer
 	causal       causalTokens
 	replaced     replacements
+	load         load
 	lifetime     context.Context // ends with Close
 	cancel       context.CancelFunc
 
@@ -95,6 +96,7 @@ func New(config Config) (*Client, error) {
 
 func (c *Client) addRegion(r *region) {
 	r.index, r.http, r.catchingUp = len(c.regions), newHTTPClient(c.config.TLS), make(chan struct{}, 1)
+	r.asking = make(chan struct{}, 1)
 	c.regions = append(c.regions, r)
 }
 

@@ -174,7 +174,7 @@ func (l *Live) Run(ctx context.Context, handlers Handlers) error {
 		if handlers.Disconnected != nil {
 			handlers.Disconnected(a.err)
 		}
-		next := c.choose()
+		next := chooseAmong(c.regions)
 		if lacksStream(a.err) {
 			next = region // Without a delay, this region and an unreachable one would be tried in a busy loop.
 		}

@@ -25,6 +25,10 @@ type region struct {
 	stream     string
 	http       *http.Client
 	catchingUp chan struct{} // a lock, held by the call that sends additional causal tokens
+	asking     chan struct{} // a lock, held by the call that asks for the region's heir
+	answer     heirAnswer    // protected by asking
+
+	overloadedSince, overloadedUntil time.Time // protected by the mutex of Client.load
 
 	mutex          sync.Mutex
 	name           string // the Idempotency-Region of the latest response that had one
@@ -109,9 +113,18 @@ func (r *region) suspension() time.Duration {
 	return time.Until(r.suspendedUntil)
 }
 
-// choose returns the first region that is not suspended, or else the region whose suspension ends first.
-func (c *Client) choose() *region { return chooseAmong(c.regions) }
+// choose returns the region for a call: the preferred one, unless it is suspended.
+func (c *Client) choose() *region {
+	c.load.mutex.Lock()
+	preferred := c.regions[c.load.preferred]
+	c.load.mutex.Unlock()
+	if preferred.suspension() == 0 {
+		return preferred
+	}
+	return chooseAmong(c.regions)
+}
 
+// chooseAmong returns the first region that is not suspended, or else the region whose suspension ends first.
 func chooseAmong(regions []*region) *region {
 	best, shortest := regions[0], regions[0].suspension()
 	for _, r := range regions[1:] {

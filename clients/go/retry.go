@@ -95,7 +95,7 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 	}
 	namesRegion := r.headers[keyHeader] != "" && !r.reads && !r.isRepeatable()
 	canResend := r.headers[keyHeader] != "" || r.polls || (r.method != "POST" && r.method != "PATCH")
-	shard := c
+	shard, answeredAt := c, time.Now()
 	next := func() *region {
 		if p.pinned != nil {
 			return shard.regions[p.pinned.index]
@@ -132,7 +132,8 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 		region := next()
 		target := region
 		if p.uncertain != nil && r.regionName != "" && r.region == nil && time.Now().After(asksAt) {
-			target = shard.findDecider(ctx, region, r.regionName, deadline)
+			target = shard.findDecider(ctx, region, r.regionName, answeredAt, deadline)
+			answeredAt = time.Now()
 		}
 		var a attempt
 		// A write that took every new name would never meet it behind a balancer that alternates between regions.
@@ -142,6 +143,9 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 			a = attempt{err: errors.New(region.url + " has no heir yet"), class: notApplied}
 		} else {
 			a = shard.attempt(ctx, target, r, deadline)
+		}
+		if target != nil {
+			shard.reviewLoad(target, a.isLoad)
 		}
 		problem, _ := a.err.(*Problem)
 		var delay time.Duration
@@ -176,7 +180,9 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 		if err := c.stopped(ctx); err != nil {
 			return nil, c.unanswered(r, p, err)
 		}
-		if (p.uncertain != nil && !canResend) || delay >= time.Until(deadline) {
+		needsBudget := a.isLoad && next() == region && p.uncertain == nil && !r.polls
+		if (p.uncertain != nil && !canResend) || delay >= time.Until(deadline) ||
+			(needsBudget && !shard.load.takeRetry(region)) {
 			return nil, c.unanswered(r, p, a.err)
 		}
 		c.sleep(ctx, delay)

@@ -26,15 +26,21 @@ namespace GlobalState
             Problem = new ProblemException(response.Status, response.Body);
             Error = Problem;
             Outcome = Classify(Problem, out bool suspends);
-            Suspends = suspends;
+            IsLoad = Problem.Code == "overloaded" && response.Body["load"].IsTrue;
+            Suspends = suspends && !IsLoad;
             string retryAfter = response.Header("Retry-After");
             if (int.TryParse(retryAfter, NumberStyles.None, CultureInfo.InvariantCulture, out int seconds))
                 RetryAfterMs = seconds * 1000L;
+            if (IsLoad && response.Body["retryAfterMs"].Int64OrZero() > 0)
+                RetryAfterMs = Math.Min(response.Body["retryAfterMs"].Int64OrZero(), int.MaxValue);
         }
 
         public Outcome Outcome { get; }
 
         public bool Suspends { get; }
+
+        /// <summary>True for a load rejection.</summary>
+        public bool IsLoad { get; }
 
         public long RetryAfterMs { get; }
 

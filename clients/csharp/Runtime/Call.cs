@@ -9,12 +9,14 @@ namespace GlobalState
     internal sealed class Call
     {
         private const int MaxWaitMs = 3600 * 1000;
+        private const int MaxWayBackMs = 1000;
         private const int MaxSocketBodyChars = 1 << 20; // The node closes a WebSocket after a message of over 4 MiB.
         private static readonly char[] Slash = { '/' };
         private static readonly HashSet<string> RepeatableOps = new HashSet<string>
         {
             "add", "remove", "unset", "max", "min", "observe", "reset", "enable", "disable", "require", "expire",
         };
+        private string preferences;
 
         public Call(string method, string path, Json body, CallOptions options = null)
         {
@@ -42,7 +44,7 @@ namespace GlobalState
 
         public string Body { get; }
 
-        /// <summary>The application's headers, or null.</summary>
+        /// <summary>The application's headers except Prefer, or null.</summary>
         public Dictionary<string, string> Headers { get; private set; }
 
         public string Key { get; set; }
@@ -93,6 +95,14 @@ namespace GlobalState
         /// <summary>Returns a call that changes nothing and reads no aggregate.</summary>
         public static Call Probe() => new Call("POST", "/state/read", Json.Map().With("aggregates", Json.List()));
 
+        public static Call AskRoom()
+        {
+            Call probe = Probe();
+            probe.AsksName = true;
+            probe.preferences = "room";
+            return probe;
+        }
+
         public static Call Discovery() => new Call("GET", "/health", null) { Discovers = true };
 
         public static string HeaderText(string text, string parameter)
@@ -110,6 +120,14 @@ namespace GlobalState
             if (string.IsNullOrEmpty(name) || name == "." || name == "..")
                 throw new ArgumentException("A type, id or name must not be null, empty, \".\" or \"..\".");
             return "/" + Uri.EscapeDataString(name);
+        }
+
+        /// <summary>Returns the Prefer header of an attempt that times out at the deadline.</summary>
+        public string Prefer(long deadline)
+        {
+            int left = Math.Max(1, Timing.Until(deadline)), ms = left - Math.Min(left / 5, MaxWayBackMs);
+            return (string.IsNullOrEmpty(preferences) ? "" : preferences + ", ") +
+                "deadline=" + ms.ToString(CultureInfo.InvariantCulture);
         }
 
         /// <summary>Returns the last value of a query parameter, or null.</summary>
@@ -149,6 +167,7 @@ namespace GlobalState
             Headers = new Dictionary<string, string>(options.Headers, StringComparer.OrdinalIgnoreCase);
             if (Headers.ContainsKey("Authorization") || Headers.ContainsKey("Causal-Token"))
                 throw new ArgumentException("Use the client's AccessToken and AddCausalToken instead of headers.");
+            Headers.Remove("Prefer", out preferences);
             Headers.Remove("Idempotency-Key", out string header);
             string key = options.IdempotencyKey ?? header;
             Key = key == null ? null : HeaderText(key, nameof(options));

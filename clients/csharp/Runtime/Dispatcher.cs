@@ -12,7 +12,8 @@ namespace GlobalState
     /// </summary>
     internal sealed class Dispatcher : IDisposable
     {
-        private const int AskHeirMs = 2000;
+        private const int QuestionMs = 2000; // The timeout of a question for an heir or for room.
+        private const int AnswerMs = 1000; // For this time, an answer about the heir serves other calls.
         private const int FailedOverMs = 30000; // Suspends a region that the other regions cannot reach either.
         private readonly CancellationTokenSource lifetime = new CancellationTokenSource();
         private readonly string keyPrefix = Guid.NewGuid().ToString("N") + "-";
@@ -20,6 +21,8 @@ namespace GlobalState
         private readonly KeyLocks keyLocks;
         private readonly Recent<string> volatileTypes = new Recent<string>(1024);
         private readonly HttpTransport http;
+        private readonly object gate = new object();
+        private readonly Load load;
         private long keys;
 
         public Dispatcher(Layout layout, Routing routing, int shard)
@@ -35,6 +38,7 @@ namespace GlobalState
             keyLocks = keyOwner?.keyLocks ?? new KeyLocks();
             Links = layout.Regions.Select(region => Name == null ? region : new Region(region, Name))
                 .Select((region, index) => new Link(index, region, Tokens, Replacements, Lifetime)).ToArray();
+            load = new Load(Links.Length);
             http = new HttpTransport(Links.Select(link => link.Region), Name, routing.Count);
         }
 
@@ -211,6 +215,8 @@ namespace GlobalState
                 progress.Record(link, attempt, link != chosen);
                 if (attempt.Suspends)
                     link.Calls.Begin(attempt.RetryAfterMs);
+                if (link == target.Choose() && target.load.Candidate(link.Index, attempt.IsLoad) is int other)
+                    Timing.Abandon(target.AskForRoomAsync(other, progress.Context));
                 if (attempt.Outcome == Outcome.Final)
                 {
                     link.Calls.Clear();
@@ -228,7 +234,8 @@ namespace GlobalState
                 Link next = target.Choose(progress);
                 bool movesOn = (target.Routes && !call.Discovers) || (next != chosen && !next.Calls.IsActive);
                 long delay = movesOn || attempt.IsRepaired ? 0 : Math.Max(Timing.Backoff(retry), attempt.RetryAfterMs);
-                if (Timing.Now + delay >= progress.Deadline ||
+                bool needsBudget = attempt.IsLoad && next == chosen && !progress.IsUncertain && !call.IsWorkerCall;
+                if (Timing.Now + delay >= progress.Deadline || (needsBudget && !target.load.TakeRetry(link.Index)) ||
                     (attempt.Outcome == Outcome.Uncertain && !call.IsRead && !call.CanRetryIfUncertain))
                     throw progress.Failure();
                 await Timing.EndsBy(Task.Delay(Timing.Until(Timing.Now + delay), Lifetime), long.MaxValue, cancel)
@@ -251,8 +258,40 @@ namespace GlobalState
             }
         }
 
+        private async Task AskForRoomAsync(int region, SynchronizationContext context)
+        {
+            Call probe = Call.AskRoom();
+            if ((await AskAsync(Links[region], probe, context).ConfigureAwait(false)).Error == null)
+                load.Prefer(region);
+        }
+
+        private Task<Attempt> AskAsync(Link link, Call probe, SynchronizationContext context) => AttemptAsync(
+            link, probe, new Progress(probe, TimeSpan.FromMilliseconds(QuestionMs)) { Context = context }, Lifetime);
+
         // Returns the region that decides an uncertain write of the pinned one, or null if none does yet.
         private async Task<Link> FindDeciderAsync(Link pinned, string name, Progress progress, CancellationToken cancel)
+        {
+            long since = Math.Max(progress.AnsweredAt, Timing.Now - AnswerMs);
+            while (true)
+            {
+                Task<HeirAnswer> question;
+                lock (gate)
+                {
+                    question = pinned.Question;
+                    if (question == null || question.IsFaulted ||
+                        (question.IsCompleted && (question.Result.At <= since || question.Result.Name != name)))
+                        question = pinned.Question = Task.Run(() => AskForHeirAsync(pinned, name, progress.Context));
+                }
+                if (!await Timing.EndsBy(question, progress.Deadline, cancel).ConfigureAwait(false))
+                    return null;
+                HeirAnswer answer = await question.ConfigureAwait(false);
+                progress.AnsweredAt = Timing.Now;
+                if (answer.Name == name)
+                    return answer.Decider;
+            }
+        }
+
+        private async Task<HeirAnswer> AskForHeirAsync(Link pinned, string name, SynchronizationContext context)
         {
             Call probe = Call.Probe();
             probe.AsksName = true;
@@ -260,9 +299,7 @@ namespace GlobalState
             Link decider = pinned;
             foreach (Link link in Links.Where(each => each != pinned))
             {
-                var timeout = TimeSpan.FromMilliseconds(Math.Min(Timing.Until(progress.Deadline), AskHeirMs));
-                var asking = new Progress(probe, timeout) { Context = progress.Context };
-                Attempt attempt = await AttemptAsync(link, probe, asking, cancel).ConfigureAwait(false);
+                Attempt attempt = await AskAsync(link, probe, context).ConfigureAwait(false);
                 if (attempt.Outcome != Outcome.Final)
                     continue;
                 string failover = attempt.Error == null ? attempt.Response.Body["failover"].Text : null;
@@ -271,7 +308,7 @@ namespace GlobalState
             }
             if (decider != pinned)
                 pinned.Calls.Begin(FailedOverMs);
-            return decider;
+            return new HeirAnswer { Name = name, Decider = decider };
         }
 
         private async Task<Dispatcher> FollowAsync(Call call, Progress progress, CancellationToken cancel)
@@ -297,8 +334,10 @@ namespace GlobalState
             Lifetime.ThrowIfCancellationRequested();
         }
 
-        private Link Choose(Progress progress) =>
-            progress.Pinned != null ? Links[progress.Pinned.Index] : Link.Choose(Links, link => link.Calls);
+        private Link Choose(Progress progress) => progress.Pinned != null ? Links[progress.Pinned.Index] : Choose();
+
+        private Link Choose() =>
+            Links[load.Preferred].Calls.IsActive ? Link.Choose(Links, link => link.Calls) : Links[load.Preferred];
 
         private bool DropsKey(Call call, ProblemException problem)
         {
@@ -403,6 +442,10 @@ namespace GlobalState
             Attempt attempt = await (socket != null ? socket.SendAsync(call, carried, deadline, cancel)
                 : http.SendAsync(link.Region, call, progress.Credential?.Token, carried, deadline, cancel))
                 .ConfigureAwait(false);
+            if (attempt.IsLoad)
+                load.Note(link.Index, attempt.RetryAfterMs);
+            if (attempt.Outcome == Outcome.Uncertain && attempt.Response == null && load.IsOverloaded(link.Index))
+                return new Attempt(Outcome.Uncertain, attempt.Error, false);
             if (call.IsAction && attempt.Error == null && attempt.Response.Body.Kind != JsonKind.Map) // From a proxy.
                 return new Attempt(Outcome.Uncertain, new FormatException($"{link.Region} sent no result."), true);
             if (attempt.Response?.Header("Idempotency-Region") is string name)

@@ -49,7 +49,8 @@ namespace GlobalState
             {
                 WatchedContent content = call.Method == "GET" || call.Method == "HEAD" ? null
                     : new WatchedContent(call.Body);
-                Task<Response> exchange = ExchangeAsync(http, region, call, token, causal, content, abort.Token);
+                Task<Response> exchange =
+                    ExchangeAsync(http, region, call, token, causal, deadline, content, abort.Token);
                 bool ended = await Timing.EndsBy(exchange, deadline, cancel).ConfigureAwait(false);
                 try
                 {
@@ -77,12 +78,13 @@ namespace GlobalState
             }
         }
 
-        private static async Task<Response> ExchangeAsync(HttpClient http,
-            Region region, Call call, string token, string causal, HttpContent content, CancellationToken abort)
+        private static async Task<Response> ExchangeAsync(HttpClient http, Region region, Call call,
+            string token, string causal, long deadline, HttpContent content, CancellationToken abort)
         {
             using (var request = new HttpRequestMessage(new HttpMethod(call.Method), region.Origin + call.Target))
             {
                 request.Content = content;
+                request.Headers.TryAddWithoutValidation("Prefer", call.Prefer(deadline));
                 if (token != null)
                     request.Headers.TryAddWithoutValidation("Authorization", "Bearer " + token);
                 if (call.Key != null)

@@ -5,6 +5,16 @@ using System.Threading.Tasks;
 
 namespace GlobalState
 {
+    /// <summary>The region that decides an uncertain write for a name. Decider is null if none does yet.</summary>
+    internal sealed class HeirAnswer
+    {
+        public string Name { get; set; }
+
+        public Link Decider { get; set; }
+
+        public long At { get; } = Timing.Now;
+    }
+
     /// <summary>One client's view of a region: its suspensions, and its WebSockets.</summary>
     internal sealed class Link
     {
@@ -43,6 +53,9 @@ namespace GlobalState
         public Replacements Replacements { get; }
 
         public Suspension Calls { get; } = new Suspension();
+
+        /// <summary>The latest question for this region's heir. The dispatcher's lock protects it.</summary>
+        public Task<HeirAnswer> Question { get; set; }
 
         public Suspension LiveQueries { get; } = new Suspension();
 

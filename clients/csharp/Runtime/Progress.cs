@@ -26,6 +26,9 @@ namespace GlobalState
 
         public SynchronizationContext Context { get; set; } = SynchronizationContext.Current;
 
+        /// <summary>When the call began or last got an answer about the heir. It uses only later answers.</summary>
+        public long AnsweredAt { get; set; } = Timing.Now;
+
         /// <summary>The access token of the latest attempt.</summary>
         public Credential Credential { get; set; }
 

@@ -13,6 +13,7 @@ namespace GlobalState
     internal sealed class RequestSocket : IDisposable
     {
         private const int SweepMs = 100; // One timer checks all deadlines, because timers are expensive in Mono.
+        private const int MinSilenceMs = 500; // A shorter request that times out says nothing about the connection.
         private readonly object gate = new object();
         private readonly Dictionary<long, Pending> pending = new Dictionary<long, Pending>();
         private readonly Queue<TaskCompletionSource<bool>> renewals = new Queue<TaskCompletionSource<bool>>();
@@ -75,12 +76,12 @@ namespace GlobalState
         {
             var request = new Pending { Deadline = deadline };
             long id = Interlocked.Increment(ref requests);
-            string message = Format(id, call, causal);
+            string message = Format(id, call, causal, deadline);
             lock (gate)
             {
                 if (closed || wire.IsFull)
                     return new Attempt(Outcome.NotApplied, new IOException("The WebSocket is closed or full."), false);
-                request.MessagesBefore = messages;
+                request.MessagesBefore = Timing.Until(deadline) > MinSilenceMs ? messages : (long?)null;
                 pending.Add(id, request);
                 wire.Send(message);
             }
@@ -90,13 +91,13 @@ namespace GlobalState
 
         public void Dispose() => Close(new IOException("The client closed the WebSocket."), false);
 
-        private static string Format(long id, Call call, string causal)
+        private static string Format(long id, Call call, string causal, long deadline)
         {
             var text = new StringBuilder("{\"request\":{\"id\":", 256);
             Json.Quote(text.Append(id.ToString(CultureInfo.InvariantCulture)).Append(",\"method\":"), call.Method);
             Json.Quote(text.Append(",\"path\":"), call.Target);
             Json headers = Json.Map().WithOptional("Idempotency-Key", call.Key).WithOptional("Causal-Token", causal)
-                .WithOptional("Idempotency-Region", call.RegionName);
+                .WithOptional("Idempotency-Region", call.RegionName).With("Prefer", call.Prefer(deadline));
             foreach (var header in call.Headers ?? Enumerable.Empty<KeyValuePair<string, string>>())
                 headers[header.Key] = header.Value;
             text.Append(",\"headers\":").Append(headers.ToString());
@@ -207,7 +208,7 @@ namespace GlobalState
 
             public long Deadline { get; set; }
 
-            public long MessagesBefore { get; set; }
+            public long? MessagesBefore { get; set; }
 
             public void Cancel() =>
                 TrySetResult(new Attempt(Outcome.Uncertain, new OperationCanceledException(), false));

@@ -12,6 +12,7 @@ const CONNECT_MS = 5000;
 const PING_MS = 20_000;
 const LAST_PING_MS = 5000; // the part of PING_MS for which a second ping may remain unanswered
 const PAUSED_MS = 1000; // a timer that is this late shows that the program was paused
+const SILENCE_MIN_MS = 500; // a shorter request that times out says nothing about the connection
 const IDLE_MS = 30_000;
 const IDLE_BLOCKING_EXIT_MS = 500; // for Node's own WebSocket, which keeps the process running while it is open
 const TOKEN_POLL_MS = 2000;
@@ -125,7 +126,7 @@ export class Connection {
             const reply = await within(response, ms, call.signal) ??
                 (Date.now() > due + PAUSED_MS ? await within(response, PAUSED_MS, call.signal) : undefined);
             if (reply === undefined) {
-                if (messages === this.#messages) {
+                if (messages === this.#messages && ms > SILENCE_MIN_MS) {
                     this.#fail("does not respond");
                 }
                 throw this.#error("does not respond");
@@ -163,6 +164,9 @@ export class Connection {
         const token = this.#token = await this.settings.token();
         const outcome = await this.settings.ticket(token, this.#closing.signal);
         if ("error" in outcome) {
+            if (outcome.isLoad && this.#listener !== undefined) { // a live query needs no home, and can use any region
+                this.region.failed();
+            }
             this.#end(outcome.error as Error);
         } else if ("rejection" in outcome) {
             const { rejection } = outcome;

@@ -11,11 +11,11 @@ export interface Reply {
 }
 
 /** A success, a final rejection, or a failure that allows a retry. `unsure`: the write may have been applied.
- * `isRepaired`: the causal token covered lost writes, and was replaced. */
+ * `isRepaired`: the causal token covered lost writes, and was replaced. `isLoad`: a load rejection. */
 export type Outcome =
     | { reply: Reply }
     | { rejection: Error }
-    | { error: unknown; unsure: boolean; pauseMs: number; isRepaired?: boolean };
+    | { error: unknown; unsure: boolean; pauseMs: number; isRepaired?: boolean; isLoad?: boolean };
 
 const SUSPENDING = new Set([
     "overloaded", "starting", "clock_wrong", "store_unavailable", "out_of_memory", "shutting_down", "request_timeout",
@@ -73,6 +73,11 @@ export function classify(region: Region, reply: Reply): Outcome {
     if (!isTemporary(problem)) {
         region.answered();
         return { rejection: problem };
+    }
+    const { load, retryAfterMs } = reply.body as { load?: unknown; retryAfterMs?: unknown };
+    if (problem.code === "overloaded" && load === true) {
+        const ms = Number(retryAfterMs);
+        return { error: problem, unsure: false, pauseMs: ms > 0 ? ms : pauseMs, isLoad: true };
     }
     if (SUSPENDING.has(problem.code)) {
         region.failed(pauseMs || undefined);

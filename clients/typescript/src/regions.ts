@@ -1,4 +1,5 @@
 // Which region to ask, and what it has to know before it answers.
+import { Load } from "./load.js";
 import type { Problem } from "./problem.js";
 
 const REST_MS = 250; // of a region that has failed once; doubled each time
@@ -55,6 +56,7 @@ interface Mark {
 
 export class Regions {
     readonly all: Region[];
+    readonly load: Load;
     #marks: Mark[] = [];
     #turn = 0;
     #loss: Problem | undefined;
@@ -65,12 +67,14 @@ export class Regions {
             throw new TypeError("regions: at least one region is required");
         }
         this.all = addresses.map((address, index) => new Region(address, index));
+        this.load = new Load(addresses.length);
     }
 
-    /** The first that does not rest, or the one whose rest ends first. */
+    /** The preferred region or else the first that is not suspended, or the one whose suspension ends first. */
     choose(among = this.all): Region {
         const now = Date.now();
-        return among.find((region) => region.restsUntil <= now)
+        return among.find((region) => region.index === this.load.preferred && region.restsUntil <= now)
+            ?? among.find((region) => region.restsUntil <= now)
             ?? among.reduce((best, region) => (region.restsUntil < best.restsUntil ? region : best));
     }
 

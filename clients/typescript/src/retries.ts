@@ -116,6 +116,7 @@ export class Retries {
         let renewed = false;
         let misses = 0;
         const asksAt = unsure.size > 0 ? 0 : Date.now() + ASKS_AFTER_MS;
+        let answeredAt = Date.now();
         let token = await currentToken();
         let region = choose();
         for (let attempt = 0; ; attempt++) {
@@ -131,10 +132,14 @@ export class Retries {
             if (fence !== undefined && unsure.size === 0 && (misses & (misses - 1)) === 0) {
                 fence.name = undefined;
             }
-            const target = fence?.name && unsure.size > 0 && call.region === undefined && Date.now() >= asksAt
-                ? await transport.findDecider(region, fence.name, call, token, end) : region;
+            let target: Region | undefined = region;
+            if (fence?.name && unsure.size > 0 && call.region === undefined && Date.now() >= asksAt) {
+                target = await transport.findDecider(region, fence.name, answeredAt, call, token, end);
+                answeredAt = Date.now();
+            }
             const outcome: Outcome = target !== undefined ? await transport.attempt(target, call, token, end, fence)
                 : { error: new Error(`${region.url} has no heir yet`), unsure: false, pauseMs: 0 };
+            transport.reviewLoad(target ?? region, outcome, token);
             if ("reply" in outcome) {
                 return outcome.reply;
             }
@@ -163,7 +168,9 @@ export class Retries {
             const next = choose();
             const movesOn = (transport.isRetired && call.follow) || (next !== region && next.restsUntil <= Date.now());
             const pauseMs = movesOn || outcome.isRepaired ? 0 : Math.max(outcome.pauseMs, pauseAfter(attempt));
-            if ((unsure.size > 0 && !call.idempotent) || Date.now() + pauseMs >= end) {
+            const needsBudget = outcome.isLoad && next === region && unsure.size === 0 && !call.isWorker;
+            if ((unsure.size > 0 && !call.idempotent) || Date.now() + pauseMs >= end ||
+                (needsBudget && !regions.load.takeRetry(region.index))) {
                 throw problem !== undefined && (unsure.size === 0 || problem.code === "not_yet_stored")
                     ? problem : new NoAnswer(unsure.size > 0, key, outcome.error);
             }

@@ -10,7 +10,9 @@ import { abortReason, jittered, throwIfAborted, within } from "./timing.js";
 
 const ATTEMPT_MS = 5000; // in addition to the call's wait
 const OPENING_MS = 1000; // how long a call waits for a WebSocket
-const ASK_HEIR_MS = 2000;
+const WAY_BACK_MAX_MS = 1000;
+const QUESTION_MS = 2000; // the timeout of a question for an heir or for room
+const ANSWER_MS = 1000; // for how long an answer about the heir serves other calls
 const FAILED_OVER_MS = 30_000; // the suspension of a region that the other regions cannot reach either
 const REOPEN_MS = 250; // after a WebSocket that served no requests; doubled each time
 const REOPEN_MAX_MS = 30_000;
@@ -58,8 +60,16 @@ export interface Fence {
     name: string | undefined;
 }
 
+/** The region that decides an uncertain write for `name`, or undefined if none does yet. */
+interface Answer {
+    name: string;
+    decider: Region | undefined;
+    at: number;
+}
+
 const READ = { method: "POST", headers: {}, waitMs: 0, reads: true, idempotent: true };
 const CATCH_UP: Call = { ...READ, target: "/state/read", body: '{"aggregates":[]}' };
+const ROOM: Call = { ...CATCH_UP, headers: { Prefer: "room" }, asksName: true };
 const TICKET: Call = { ...READ, target: "/stream/ticket" };
 export const DISCOVERY: Call = { ...READ, method: "GET", target: "/health", discovers: true };
 const STREAM: Call = { ...READ, method: "GET", target: "/stream" };
@@ -73,6 +83,9 @@ class Link {
     idleMs = 0;
     lastCallAt = 0;
     readonly catchingUp = new Map<string, Promise<Outcome>>(); // by causal token
+    /** The question for the region's heir that is in progress, and the latest answer. */
+    question: Promise<Answer> | undefined;
+    answer: Answer | undefined;
 }
 
 export class Transport {
@@ -176,14 +189,37 @@ export class Transport {
         return this.#exchange(region, named, token, carried, end, connection?.serves(token) ? connection : undefined);
     }
 
-    /** Returns the region that decides an uncertain write of `pinned` for `name`, or undefined if none does yet. */
-    async findDecider(pinned: Region, name: string, call: Call, token: string | undefined, end: number):
+    /** Returns the region that decides an uncertain write of `pinned` for `name`, or undefined if none does yet. Calls
+     * share the question, but use only an answer that has arrived after `since`. */
+    async findDecider(pinned: Region, name: string, since: number, call: Call, token: string | undefined, end: number):
     Promise<Region | undefined> {
-        const ask = { ...CATCH_UP, headers: { "Idempotency-Region": name }, asksName: true, signal: call.signal };
+        const link = this.#link(pinned);
+        let answer = link.answer && link.answer.at > Math.max(since, Date.now() - ANSWER_MS) ? link.answer : undefined;
+        while (answer?.name !== name) {
+            link.question ??= this.#askForHeir(pinned, name, token).finally(() => (link.question = undefined));
+            if ((answer = await within(link.question, end - Date.now(), call.signal)) === undefined) {
+                return undefined;
+            }
+        }
+        return answer.decider;
+    }
+
+    /** May ask another region for room, in the background, after an attempt in `region`. */
+    reviewLoad(region: Region, outcome: Outcome, token: string | undefined): void {
+        const { load } = this.regions;
+        const isRejected = "error" in outcome && outcome.isLoad === true;
+        const other = region === this.regions.choose() ? load.candidate(region.index, isRejected) : undefined;
+        if (other !== undefined) {
+            this.#exchange(this.regions.find(other), ROOM, token, undefined, Date.now() + QUESTION_MS)
+                .then((answer) => "reply" in answer && load.prefer(other), () => {});
+        }
+    }
+
+    async #askForHeir(pinned: Region, name: string, token: string | undefined): Promise<Answer> {
+        const ask = { ...CATCH_UP, headers: { "Idempotency-Region": name }, asksName: true };
         let decider: Region | undefined = pinned;
         for (const region of this.regions.all.filter((each) => each !== pinned)) {
-            const outcome = await this.#exchange(region, ask, token, undefined, Math.min(end, Date.now() + ASK_HEIR_MS));
-            throwIfAborted(call.signal);
+            const outcome = await this.#exchange(region, ask, token, undefined, Date.now() + QUESTION_MS);
             const { failover } = ("reply" in outcome && outcome.reply.body || {}) as { failover?: string };
             decider = "error" in outcome ? decider : failover === "heir" ? region : failover ? undefined : pinned;
             if (decider !== undefined && !("error" in outcome)) {
@@ -193,7 +229,7 @@ export class Transport {
         if (decider !== pinned) {
             pinned.failed(FAILED_OVER_MS);
         }
-        return decider;
+        return this.#link(pinned).answer = { name, decider, at: Date.now() };
     }
 
     /** A successful connection does not reset the delay, or a player's clients would replace each other endlessly. */
@@ -239,14 +275,22 @@ export class Transport {
 
     async #exchange(region: Region, call: Call, token: string | undefined, carried: string | undefined, end: number,
         connection?: Connection): Promise<Outcome> {
-        const headers = carried === undefined ? call.headers : { ...call.headers, "Causal-Token": carried };
+        const headers: Call["headers"] =
+            carried === undefined ? { ...call.headers } : { ...call.headers, "Causal-Token": carried };
         const ms = Math.max(1, Math.min(ATTEMPT_MS + call.waitMs, end - Date.now()));
+        // In a browser, the header needs a preflight request, which release 0.1 rejects and a token causes anyway.
+        if (connection !== undefined || !("origin" in globalThis) || (token && region.name) || call === ROOM) {
+            const deadline = `deadline=${Math.ceil(ms - Math.min(WAY_BACK_MAX_MS, ms / 5))}`;
+            headers["Prefer"] = headers["Prefer"] ? `${headers["Prefer"]}, ${deadline}` : deadline;
+        }
         const sentAt = this.regions.tick();
         let reply;
         try {
             reply = await (connection?.request(call, headers, ms) ?? this.#fetch(region, call, headers, token, ms));
         } catch (error) {
-            if (!call.signal?.aborted && !connection?.hasEnded) { // a connection that ends suspends the region itself
+            const isExcused = wasSent(error) && this.regions.load.isOverloaded(region.index);
+            // A connection that ends suspends the region itself.
+            if (!call.signal?.aborted && !connection?.hasEnded && !isExcused) {
                 region.failed();
             }
             if (connection === undefined && region.name) {
@@ -278,6 +322,9 @@ export class Transport {
             }
         }
         const outcome = this.#classify(region, call, reply);
+        if ("error" in outcome && outcome.isLoad) {
+            this.regions.load.note(region.index, outcome.pauseMs);
+        }
         if (call.asksName && !("error" in outcome)) {
             region.name ??= "";
         }

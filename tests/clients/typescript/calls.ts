@@ -53,7 +53,8 @@ test("every operation of the OpenAPI document has a method that sends its route 
             const headers = new Headers(sent[0]?.headers);
             assert.deepEqual([sent[0]?.method, url.pathname], [method.toUpperCase(), path.replace(/\{\w+\}/g, "7")]);
             for (const { name, in: place } of all.filter((each) => each.in !== "path")) {
-                assert.equal(place === "query" ? url.searchParams.get(name) : headers.get(name), "7", name);
+                const value = place === "query" ? url.searchParams.get(name) : headers.get(name);
+                assert.equal(name === "Prefer" ? value?.replace(/, deadline=\d+$/, "") : value, "7", name);
             }
         }
     }
@@ -75,7 +76,7 @@ test("options reach the request, and an unknown option is reported", async (cont
     await gs.request("GET", "/state/item", { query: { where: ["a", "b"] } });
     assert.deepEqual(sent.map(({ url }) => decodeURIComponent(url)), ["eu/state/item?where=/a=1&where=/b>2&order=-/b&prefix=x y",
         "eu/state/player/a/b?atVersion=3&fields=/a,/b", "eu/state/board/1?fields=/gold", "eu/state/item?where=a&where=b"]);
-    assert.equal(sent[2]?.headers["Prefer"], "return=minimal");
+    assert.equal(sent[2]?.headers["Prefer"], "return=minimal, deadline=4000");
     await assert.rejects(gs.api.listStates({ type: "item", ...{ atVersion: 1 } as object }), /has no option "atVersion"/);
     await assert.rejects(gs.api.getSchema({} as { type: string }), /requires "type"/);
     await assert.rejects(gs.patchState("a", "b", gain, { idempotencyKey: "a\nb" }), /Idempotency-Key must be/);

@@ -189,3 +189,15 @@ test("not_caught_up with a causalToken is reported once as a lost token", async 
     await gs.patchState("player", "ada", increment);
     assert.deepEqual(near.heard.map(({ headers }) => headers["causal-token"]), ["lost", "lost", "rest"]);
 });
+
+test("a browser sends a deadline only with a token, and to a region that has a name", async (t) => {
+    Object.assign(globalThis, { origin: "https://game.example" });
+    t.after(() => Reflect.deleteProperty(globalThis, "origin"));
+    const named = { headers: { "Idempotency-Region": "mock" } };
+    const near = await region(t, {}, named, {}, named);
+    const [player, visitor] = [client([near]), client([near], { token: "" })];
+    for (const gs of [player, player, player, visitor, visitor]) {
+        await gs.getState("player", "ada");
+    }
+    assert.deepEqual(near.heard.map(({ headers }) => "prefer" in headers), [false, false, true, false, false]);
+});
