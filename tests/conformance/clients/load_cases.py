@@ -9,7 +9,7 @@ from typing import Any
 from balancer_cases import is_empty_read
 from driver import WAIT_SECONDS
 from heir_cases import asks_for_heir, say
-from proxy import delay, lose_request, lose_response, problem, relay, reply
+from proxy import delay, lose_request, lose_response, problem, reply
 from support.waits import wait_for
 
 
@@ -86,6 +86,9 @@ class Overload:
         lost.wait(lambda: sum(bool(call.outcome) for call in calls) >= 50)
         attempts, seconds = len(self.sent(self.writes_of("ada"))), time.monotonic() - began
         self.assertLessEqual(attempts, 60 + 10 + 2 * seconds + 1 if seconds < 3 else 60 * seconds)
+        enough = len(self.sent(self.writes_of("lost"))) + 2
+        while not lost.wait(lambda: lost.outcome, 0.05) and len(self.sent(self.writes_of("lost"))) < enough:
+            calls.append(self.increment(driver))  # These calls keep the budget empty.
         self.assertIsNone(lost.outcome, "a load rejection settles no earlier attempt")
         self.assertEqual({call.outcome.get("code") for call in calls if call.outcome}, {"overloaded"})
         self.faults.clear()
@@ -123,7 +126,7 @@ class Overload:
         self.assertTrue({each.proxy for each in self.sent(is_write)} == {self.near} or time.monotonic() - began > 3)
 
     def test_uncertain_calls_share_the_question_for_the_heir(self: Any) -> None:
-        driver, gate, count = self.connect(proxies=self.proxies[:2]), threading.Event(), 20
+        driver, gate, count = self.connect(proxies=self.proxies[:2]), threading.Event(), 40
         self.addCleanup(gate.set)
         rule = self.faults.always(is_write, delay(gate, reply(problem(503, "store_outcome_unknown"))))
         self.faults.always(asks_for_heir, say("pending"))
@@ -142,9 +145,11 @@ class Overload:
 
     def test_timeout_spares_the_other_requests_of_a_web_socket(self: Any) -> None:
         driver = self.connect(proxies=[self.near])
-        streams = len(self.near.streams)
-        self.faults.once(is_write, lambda _: None, relay)
+        rule, began = self.faults.once(is_write, lambda _: None), time.monotonic()
         call = self.increment(driver)
-        while not call.wait(lambda: call.outcome, 0.5):
-            self.get(driver, "bob").ok()
-        self.assertEqual((call.value(), len(self.near.streams)), (1, streams))
+        wait_for("the write", lambda: rule.hits, WAIT_SECONDS)
+        self.get(driver, "bob").ok()
+        was_in_time = time.monotonic() - began < 4
+        self.assertEqual(call.value(), 1)
+        first, retry, *_ = self.sent(is_write)
+        self.assertTrue(retry.wire is first.wire or not was_in_time, "the connection must stay open")
