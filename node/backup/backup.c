@@ -26,6 +26,7 @@
 
 void gs_backup_close(struct gs_backup *backup) {
     gs_buffer_close(&backup->named);
+    gs_buffer_close(&backup->warnings);
 }
 
 static void on_progress(void *context, uint64_t done) {
@@ -92,6 +93,11 @@ static int copy_audit(const struct gs_store_engine *engine, const char *data_dir
     return error == 0 && access(from, F_OK) == 0 ? engine->dump(from, to, problem) : error;
 }
 
+static int predict(const struct gs_store_engine *engine, const char *dump, struct gs_backup *backup,
+                   struct gs_problem *problem) {
+    return engine->restore->predict != NULL ? engine->restore->predict(dump, &backup->warnings, problem) : 0;
+}
+
 /* The dump of a server cannot be opened as a store, so the original is verified in its place. */
 static int copy_store(const struct gs_backup_location *from, const char *folder, const struct gs_trust *trust,
                       struct gs_backup *backup, struct gs_problem *problem) {
@@ -99,6 +105,7 @@ static int copy_store(const struct gs_backup_location *from, const char *folder,
     char to[PATH_MAX];
     int error = gs_backup_path(folder, engine->dump_file, to, problem);
     error = error != 0 ? error : engine->dump(gs_store_location(engine, from->store), to, problem);
+    error = error != 0 ? error : predict(engine, to, backup, problem);
     if (error == 0) {
         error = engine->is_server ? look_through(from->store, folder, from, trust, backup, problem)
                                   : verify_copy(engine, to, folder, from, trust, backup, problem);
@@ -215,7 +222,8 @@ int gs_backup_check(const char *path, gs_key_file_check check_keys, struct gs_ba
     error = gs_data_files_verify(path, check_keys, ret_backup, problem);
     error = error != 0 ? error : gs_backup_path(path, engine->dump_file, file, problem);
     struct gs_problem obstacle = {0};
-    if (error == 0 && engine->is_server && engine->check_dump(file, &obstacle) != 0) {
+    if (error == 0 && engine->is_server &&
+        (engine->check_dump(file, &obstacle) != 0 || predict(engine, file, ret_backup, &obstacle) != 0)) {
         gs_backup_add_finding(ret_backup, "%s", obstacle.detail);
     }
     return error != 0 || engine->is_server ? error : verify_copy(engine, file, NULL, NULL, NULL, ret_backup, problem);

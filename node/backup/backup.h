@@ -6,7 +6,7 @@
  *
  *     manifest.json   a description, a hash for every 4 MiB of every other file, and its own checksum
  *     store.db        SQLite: the database            store.dump   PostgreSQL: the schema global_state, by pg_dump
- *     audit.db        SQLite: the audit log
+ *     audit.db        SQLite: the audit log           store.dump.warnings   what that dump omits or needs
  *     notes/          the notes that are not in the store
  *     notes.requests/ the files of old idempotency keys, if there are any
  *
@@ -64,6 +64,7 @@ struct gs_backup {
     struct gs_shard shard;              /* 0/1 without shards. Zeroed if it is unknown, or the store is sealed. */
     uint64_t findings;                  /* The number of defects found. */
     struct gs_buffer named;             /* One line of text for each listed defect. */
+    struct gs_buffer warnings;          /* What may differ after a restore (gs_restore_warn). These are no defects. */
     struct gs_verified_prefix verified; /* What the next backup need not replay. */
     uint64_t verified_earlier;          /* The log position up to which this backup has relied on the last one. */
 };
@@ -100,13 +101,14 @@ struct gs_restore_options {
     struct gs_copy_progress progress; /* Receives the progress of a conversion. */
     char ret_base[PATH_MAX];          /* The base backup that was used, or "". */
     char ret_timeline[40];
-    uint64_t ret_dropped;     /* The number of records discarded as later than `at_ms` or the split. */
-    bool ret_has_notes;       /* The backup's notes were restored. */
-    bool ret_is_sealed;       /* The store has sealed files, which a step of the split will install. */
-    bool ret_converts;        /* The backup is of another engine. */
-    bool ret_is_unfinished;   /* After an error, the location may have an unfinished store. */
-    bool ret_has_old_store;   /* The conversion found an embedded store in the data directory. */
-    uint64_t ret_left_behind; /* By how many records that store's log is longer than the backup's. */
+    uint64_t ret_dropped;          /* The number of records discarded as later than `at_ms` or the split. */
+    bool ret_has_notes;            /* The backup's notes were restored. */
+    bool ret_is_sealed;            /* The store has sealed files, which a step of the split will install. */
+    bool ret_converts;             /* The backup is of another engine. */
+    bool ret_is_unfinished;        /* After an error, the location may have an unfinished store. */
+    bool ret_has_old_store;        /* The conversion found an embedded store in the data directory. */
+    struct gs_buffer ret_warnings; /* What differs from the original (gs_restore_warn). The caller closes it. */
+    uint64_t ret_left_behind;      /* By how many records that store's log is longer than the backup's. */
 };
 /* Verifies a backup and restores it to a location that is empty or has an unfinished restore (destination.h). Returns
  * GS_EBUSY if another store exists, GS_ECORRUPT if the backup is damaged (`problem` names the first defect), GS_EINVAL

@@ -40,8 +40,12 @@ int gs_destination_finish(struct gs_destination *destination, const char *path, 
                           struct gs_problem *problem) {
     GS_ASSERT(destination->store != NULL);
     destination->keeps_mark = true;
-    const int error = gs_data_files_restore(path, backup, destination, problem);
-    return error != 0 ? error : destination->engine->restore->finish(destination->store, problem);
+    const struct gs_restore_methods *methods = destination->engine->restore;
+    int error = gs_data_files_restore(path, backup, destination, problem);
+    if (error == 0 && methods->add != NULL) {
+        error = methods->add(destination->store, &destination->options->ret_warnings, problem);
+    }
+    return error != 0 ? error : methods->finish(destination->store, problem);
 }
 
 void gs_destination_close(struct gs_destination *destination, int error) {

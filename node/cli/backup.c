@@ -69,6 +69,33 @@ static void find_place(const char *store, const char *data_dir, char buffer[PATH
     ret_place->has_standbys = strcmp(setting(NULL, "GS_STANDBY", "off"), "on") == 0;
 }
 
+/* Prints warnings (gs_restore_warn) to stderr, or adds them to the JSON object in `out` unless that is NULL. */
+static void show_warnings(const char *command, const struct gs_buffer *warnings, struct gs_buffer *out) {
+    if (warnings->length == 0 || warnings->failed != 0) {
+        return;
+    }
+    if (out != NULL) {
+        gs_json_array(out, "warnings");
+    }
+    for (size_t at = 0; at < warnings->length;) {
+        const char *message = (const char *)warnings->bytes + at, *sql = message + strlen(message) + 1;
+        at += strlen(message) + strlen(sql) + 2;
+        if (out != NULL) {
+            gs_json_object(out, NULL);
+            gs_json_text(out, "message", message);
+            gs_json_text(out, "sql", sql);
+            gs_json_end_object(out);
+        } else {
+            (void)gs_cli_fail(command, "warning: %s", message);
+            gs_print_lines(stderr, gs_slice_make(sql, strlen(sql)));
+            gs_print_lines(stderr, gs_slice_make("\n", sql[0] != '\0' && sql[strlen(sql) - 1] != '\n'));
+        }
+    }
+    if (out != NULL) {
+        gs_json_end_array(out);
+    }
+}
+
 static int show(const char *path, const struct gs_backup *backup, bool json, bool made) {
     if (json) {
         struct gs_buffer out = {0};
@@ -91,10 +118,12 @@ static int show(const char *path, const struct gs_backup *backup, bool json, boo
             }
         }
         gs_json_end_array(&out);
+        show_warnings("backup", &backup->warnings, &out);
         gs_json_end_object(&out);
         gs_print("%.*s\n", (int)out.length, (const char *)out.bytes);
         gs_buffer_close(&out);
     } else {
+        show_warnings("backup", &backup->warnings, NULL);
         gs_print_lines(stdout, gs_slice_make(backup->named.bytes, backup->named.length));
         gs_print("%s: %" PRIu64 " records, %" PRIu64 " bytes, created %s%s%s, %s", path, backup->records, backup->bytes,
                  backup->made_at, backup->region[0] != '\0' ? ", region " : "", backup->region, backup->engine);
@@ -200,11 +229,13 @@ static int print_restored(const char *path, const struct gs_restore_options *bac
         if (back->ret_base[0] != '\0') {
             gs_json_text(&out, "base", back->ret_base);
         }
+        show_warnings("restore", &back->ret_warnings, &out);
         gs_json_end_object(&out);
         gs_print("%.*s\n", (int)out.length, (const char *)out.bytes);
         gs_buffer_close(&out);
         return 0;
     }
+    show_warnings("restore", &back->ret_warnings, NULL);
     gs_print("restored from %s; start the node: it fetches newer events from the other regions, and normally begins a "
              "new incarnation\n",
              path);
@@ -252,6 +283,7 @@ static int restore(const char *path, const struct gs_backup_location *to, struct
     back.progress = (struct gs_copy_progress){.report = gs_progress_report, .context = &display};
     if (gs_backup_restore(path, to, &back, &problem) != 0) {
         gs_progress_interrupt(&display);
+        gs_buffer_close(&back.ret_warnings);
         return gs_cli_fail(
             "restore", "%s%s", problem.detail,
             back.ret_is_unfinished
@@ -261,7 +293,9 @@ static int restore(const char *path, const struct gs_backup_location *to, struct
     if (back.ret_converts) {
         explain_conversion(to, &back, json);
     }
-    return print_restored(path, &back, at, json);
+    const int status = print_restored(path, &back, at, json);
+    gs_buffer_close(&back.ret_warnings);
+    return status;
 }
 
 int gs_cli_restore(int argc, char **argv) {

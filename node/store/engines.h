@@ -34,13 +34,12 @@ int gs_postgres_find(const char *url, bool *ret_is_current, struct gs_problem *p
 /* The method `dump`, by VACUUM INTO. GS_EIO, GS_ECORRUPT. */
 int gs_sqlite_dump(const char *from, const char *to, struct gs_problem *problem);
 
-/* Check, dump and load the schema global_state, by pg_dump and pg_restore. `dump` checks its result, and `load` needs
- * an existing schema. GS_ESTORE (with the program's message), GS_EINVAL (no suitable version of the program is
+/* Check and dump the schema global_state, by pg_restore and pg_dump. `dump` checks its result, and writes a second file
+ * beside it. GS_ESTORE (with the program's message), GS_EINVAL (no suitable version of the program is
  * installed, or the URL or the archive is invalid), GS_EIO, GS_ENOMEM. */
 int gs_postgres_check_dump(const char *path, struct gs_problem *problem);
 int gs_postgres_dump(const char *url, const char *to, struct gs_problem *problem);
-int gs_postgres_load(const char *url, const char *from, struct gs_problem *problem);
-#define GS_PG_LOADER "globalstate-load" /* the application name of pg_restore */
+#define GS_PG_LOADER "globalstate-load" /* the application name of the sessions that load a dump */
 #define GS_POSTGRES_OCCUPIED \
     "the database already has a schema global_state; use an empty database or rename the schema"
 

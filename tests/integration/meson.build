@@ -214,6 +214,7 @@ process_tests = [
   ['backup_copy', files('storage/test_backup_copy.py'), [], 180],
   ['point_in_time', files('storage/test_point_in_time.py'), [], 300],
   ['backup_postgres', files('storage/test_backup_postgres.py'), ['OneVersion'], 180],
+  ['restore_additions', files('storage/test_restore_additions.py'), [], 240],
   ['backup_postgres_versions', files('storage/test_backup_postgres.py'), ['AllVersions'], 600],
   ['foreign_states', files('growth/test_foreign_states.py'), [], 600],
   ['convert', files('growth/test_convert.py'), [], 400],

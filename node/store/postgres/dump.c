@@ -1,20 +1,44 @@
-/* Dumps and loads the schema with versions of pg_dump and pg_restore that suit both the server and the archive. */
+/* Dumps the schema with a version of pg_dump that suits the server, and records what the dump leaves out. */
+#include "node/store/postgres/dump.h"
+
+#include "node/base/system/file.h"
 #include "node/store/engines.h"
 #include "node/store/postgres/client_programs.h"
 #include "node/store/postgres/link.h"
+#include "node/store/restore.h"
 
-#include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-enum { INTEGER_SIZE = 5 /* in an archive: a sign and four bytes, little-endian */, DATE_INTEGERS = 7, TEXT_MAX = 256 };
+#define WARNINGS_FILE "%s.warnings"
 
-/* Major versions of PostgreSQL. */
-struct archive {
-    int server;        /* that was dumped */
-    int writer;        /* of pg_dump */
-    int oldest_reader; /* of pg_restore */
-};
+/* The message and the SQL of each warning. An object is `inside` if it is in the schema, or is a part of one that is.
+ */
+static const char outside_query[] =
+    "WITH RECURSIVE inside (classid, objid) AS (SELECT classid, objid FROM pg_depend WHERE refclassid = "
+    "'pg_namespace'::regclass AND refobjid = to_regnamespace('global_state') AND (classid, objid) NOT IN (SELECT "
+    "classid, objid FROM pg_depend WHERE deptype = 'e') UNION SELECT d.classid, d.objid FROM inside i JOIN pg_depend d "
+    "ON (refclassid, refobjid) = (i.classid, i.objid) AND deptype IN ('a', 'i')), "
+    "needs AS (SELECT classid, objid, objsubid, refclassid, refobjid FROM pg_depend WHERE (refobjid >= 16384 OR "
+    "refclassid = 'pg_collation'::regclass) AND refobjid <> to_regnamespace('global_state') UNION SELECT classid, "
+    "objid, objsubid, refclassid, refobjid FROM pg_shdepend WHERE deptype = 'r' AND dbid = (SELECT oid FROM "
+    "pg_database WHERE datname = current_database())) "
+    "SELECT format('%s depends on %s, which is not in the backup', pg_describe_object(classid, objid, objsubid), "
+    "pg_describe_object(refclassid, refobjid, 0)), '' FROM needs JOIN inside USING (classid, objid) "
+    "WHERE (refclassid, refobjid) NOT IN (TABLE inside) AND classid::regclass::text !~ '^pg_(publication|default_acl)' "
+    "UNION SELECT format('the backup omits the statistics object %I', stxname), pg_get_statisticsobjdef(s.oid) || ';' "
+    "FROM pg_statistic_ext s JOIN pg_class c ON c.oid = stxrelid WHERE relnamespace = to_regnamespace('global_state') "
+    "AND stxnamespace <> relnamespace "
+    "UNION SELECT format('the backup omits the publication %I', pubname), format('CREATE PUBLICATION %I FOR %s WITH "
+    "(publish = %L, publish_via_partition_root = %s);', pubname, CASE WHEN puballtables THEN 'ALL TABLES' ELSE 'TABLE "
+    "' || string_agg(concat(format('%I.%I', schemaname, tablename), (SELECT ' (' || string_agg(quote_ident(name), ', "
+    "') || ')' FROM jsonb_array_elements_text(nullif(to_jsonb(t)->'attnames', 'null')) AS name), ' WHERE (' || "
+    "(to_jsonb(t)->>'rowfilter') || ')'), ', ') END, concat_ws(', ', CASE WHEN pubinsert THEN 'insert' END, CASE WHEN "
+    "pubupdate THEN 'update' END, CASE WHEN pubdelete THEN 'delete' END, CASE WHEN pubtruncate THEN 'truncate' END), "
+    "pubviaroot::text) FROM pg_publication JOIN pg_publication_tables t USING (pubname) GROUP BY pubname, "
+    "puballtables, pubinsert, pubupdate, pubdelete, pubtruncate, pubviaroot HAVING bool_or(schemaname = "
+    "'global_state') ORDER BY 1";
 
 /* The newest client whose SQL a server is known to accept. PostgreSQL promises this only for the server's own version.
  * Clients from 17 on set transaction_timeout, which earlier servers reject. */
@@ -22,83 +46,77 @@ static int newest_client(int server) {
     return server <= 16 ? 16 : server <= 18 ? 18 : server;
 }
 
-static int read_server_version(const char *url, int *ret_major, struct gs_problem *problem) {
+/* Records the warnings beside the dump at `path`, and reads the server's major version. */
+static int describe_database(const char *url, const char *path, int *ret_major, struct gs_problem *problem) {
     struct gs_pg_link link = {0};
+    struct gs_buffer warnings = {0};
+    PGresult *rows = NULL;
+    char file[PATH_MAX];
     int error = gs_pg_link_open(&link, url, "globalstate backup");
+    link.wait_ms = -1; /* like pg_dump, it waits for locks */
+    error = error != 0 ? error
+                       : gs_pg_link_command(&link, "SET search_path = pg_catalog; SET jit = off; "
+                                                   "SET statement_timeout = 0; SET lock_timeout = 0");
+    error = error != 0 ? error : gs_pg_link_query(&link, outside_query, &rows);
+    *ret_major = PQserverVersion(link.conn) / 10000;
+    gs_pg_link_close(&link);
     if (error != 0) {
         return gs_problem_set(problem, error, NULL, "%s", link.trouble);
     }
-    *ret_major = PQserverVersion(link.conn) / 10000;
-    gs_pg_link_close(&link);
-    return 0;
+    for (int i = 0; i < PQntuples(rows); i++) {
+        gs_restore_warn(&warnings, PQgetvalue(rows, i, 1), "%s", PQgetvalue(rows, i, 0));
+    }
+    PQclear(rows);
+    (void)snprintf(file, sizeof file, WARNINGS_FILE, path);
+    error = warnings.failed != 0 ? gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory")
+                                 : gs_file_write(file, 0600, gs_slice_make(warnings.bytes, warnings.length), problem);
+    gs_buffer_close(&warnings);
+    return error;
 }
 
-static bool read_text(FILE *file, char text[TEXT_MAX]) {
-    uint8_t length[INTEGER_SIZE];
-    memset(text, 0, TEXT_MAX);
-    return fread(length, sizeof length, 1, file) == 1 && (length[0] | length[2] | length[3] | length[4]) == 0 &&
-           fread(text, 1, length[1], file) == length[1];
+bool gs_pg_dump_read_warnings(const char *path, bool with_needs, struct gs_buffer *warnings) {
+    char name[PATH_MAX], *message = NULL, *sql = NULL;
+    size_t message_size = 0, sql_size = 0;
+    (void)snprintf(name, sizeof name, WARNINGS_FILE, path);
+    FILE *file = fopen(name, "rbe");
+    while (file != NULL && getdelim(&message, &message_size, '\0', file) > 0 &&
+           getdelim(&sql, &sql_size, '\0', file) > 0) {
+        if (with_needs || sql[0] != '\0') {
+            gs_restore_warn(warnings, sql, "%s", message);
+        }
+    }
+    free(message);
+    free(sql);
+    return file != NULL && fclose(file) == 0;
 }
 
-/* `pg_restore --list` prints the same, but only if a suitable version is already installed. */
-static bool read_header(FILE *file, struct archive *ret_archive) {
-    struct {
-        uint8_t magic[5], major, minor, revision, integer_size, offset_size, format;
-    } head;
-    char database[TEXT_MAX], server[TEXT_MAX], writer[TEXT_MAX];
-    if (fread(&head, sizeof head, 1, file) != 1 || memcmp(head.magic, "PGDMP", sizeof head.magic) != 0) {
-        return false;
-    }
-    const int compression_size = head.minor >= 15 ? 1 : INTEGER_SIZE;
-    if (fseek(file, compression_size + DATE_INTEGERS * INTEGER_SIZE, SEEK_CUR) != 0 || !read_text(file, database) ||
-        !read_text(file, server) || !read_text(file, writer)) {
-        return false;
-    }
-    struct archive archive = {.server = gs_pg_major_version(server), .writer = gs_pg_major_version(writer)};
-    /* Versions 12 to 15 share the format 1.14, and versions 17 and 18 share 1.16. */
-    archive.oldest_reader = head.minor == 14 ? 12 : head.minor == 16 ? 17 : archive.writer;
-    if (archive.server == 0 || archive.writer == 0) {
-        return false;
-    }
-    *ret_archive = archive;
-    return true;
-}
-
-/* Finds a pg_restore that loads the archive into a server of the version `target`; 0 means the dumped server's. */
-static int find_reader(const char *path, int target, char ret_program[PATH_MAX], struct gs_problem *problem) {
-    struct archive archive = {0};
-    FILE *file = fopen(path, "rbe");
-    if (file == NULL) {
-        return gs_problem_set(problem, GS_EIO, NULL, "%s: %s", path, strerror(errno));
-    }
-    const bool is_archive = read_header(file, &archive);
-    (void)fclose(file);
-    if (!is_archive) {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "%s is not in a known format of pg_dump", path);
-    }
-    target = target != 0 ? target : archive.server;
+int gs_pg_dump_find_reader(const struct gs_pg_archive *archive, int target, char ret_program[PATH_MAX],
+                           struct gs_problem *problem) {
     const int newest = newest_client(target);
-    if (archive.writer > newest) {
+    if (archive->writer > newest) {
         return gs_problem_set(
             problem, GS_EINVAL, NULL,
             "pg_dump %d wrote this backup, so it cannot be restored into PostgreSQL %d; restore it into "
             "PostgreSQL %d, with the package postgresql-client-%d",
-            archive.writer, target, archive.writer, archive.writer);
+            archive->writer, target, archive->writer, archive->writer);
     }
     const struct gs_pg_versions versions = {
-        .oldest = archive.oldest_reader, .preferred = archive.writer, .newest = newest};
+        .oldest = archive->oldest_reader, .preferred = archive->writer, .newest = newest};
     return gs_pg_program_find("pg_restore", versions, ret_program, problem);
 }
 
 int gs_postgres_check_dump(const char *path, struct gs_problem *problem) {
     char program[PATH_MAX];
     char *const arguments[] = {program, "--file=/dev/null", "--", (char *)path, NULL};
-    int error = find_reader(path, 0, program, problem);
+    struct gs_pg_archive archive = {0};
+    int error = gs_pg_archive_read(path, &archive, problem);
+    error = error != 0 ? error : gs_pg_dump_find_reader(&archive, archive.server, program, problem);
+    gs_pg_archive_close(&archive);
     return error != 0 ? error : gs_pg_program_run(NULL, arguments, problem);
 }
 
 /* The active process's profile is omitted, because it would make the processes of another region or timeline unfit.
- * The current states are omitted, because the node derives them again. */
+ * The current states are omitted, because the node derives them again. Grants are included only to be reported. */
 int gs_postgres_dump(const char *url, const char *to, struct gs_problem *problem) {
     char program[PATH_MAX];
     char *const arguments[] = {program,
@@ -107,37 +125,14 @@ int gs_postgres_dump(const char *url, const char *to, struct gs_problem *problem
                                "--exclude-table-data=global_state.active_profile",
                                "--exclude-table-data=global_state.current_states",
                                "--no-owner",
-                               "--no-privileges",
                                "--no-password",
                                "--file",
                                (char *)to,
                                NULL};
     int server = 0;
-    int error = read_server_version(url, &server, problem);
+    int error = describe_database(url, to, &server, problem);
     const struct gs_pg_versions versions = {.oldest = server, .preferred = server, .newest = newest_client(server)};
     error = error != 0 ? error : gs_pg_program_find("pg_dump", versions, program, problem);
     error = error != 0 ? error : gs_pg_program_run(url, arguments, problem);
     return error != 0 ? error : gs_postgres_check_dump(to, problem);
-}
-
-int gs_postgres_load(const char *url, const char *from, struct gs_problem *problem) {
-    char program[PATH_MAX];
-    /* pg_restore connects only with --dbname. It takes the other parameters from the environment. With --schema, it
-     * does not create the schema itself. */
-    char database[] = "--dbname=postgresql://?application_name=" GS_PG_LOADER;
-    char *const arguments[] = {program,
-                               "--single-transaction",
-                               "--exit-on-error",
-                               "--no-owner",
-                               "--no-privileges",
-                               "--no-password",
-                               "--schema=global_state",
-                               database,
-                               "--",
-                               (char *)from,
-                               NULL};
-    int server = 0;
-    int error = read_server_version(url, &server, problem);
-    error = error != 0 ? error : find_reader(from, server, program, problem);
-    return error != 0 ? error : gs_pg_program_run(url, arguments, problem);
 }

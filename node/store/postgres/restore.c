@@ -10,13 +10,15 @@
 
 /* The schema itself stays, because the role may lack the privilege to create one. Tables come first, because they
  * own sequences. A pg_restore outlives a restore that is killed. */
-#define EMPTY_IF_MARKED                                                                                               \
-    "IF " IS_MARKED " THEN PERFORM pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = session_user AND " \
-    "datname = current_database() AND application_name = '" GS_PG_LOADER "'; "                                        \
-    "EXECUTE (SELECT string_agg(format('DROP %s IF EXISTS %s CASCADE', type, identity), '; ' "                        \
-    "ORDER BY type <> 'table') FROM pg_depend, "                                                                      \
-    "pg_identify_object(classid, objid, 0) WHERE refclassid = 'pg_namespace'::regclass AND refobjid = " SCHEMA        \
-    " AND type IN ('table', 'view', 'materialized view', 'sequence', 'function', 'procedure', 'type')); END IF; "
+#define EMPTY_IF_MARKED                                                                                                \
+    "IF " IS_MARKED " THEN PERFORM pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = session_user AND "  \
+    "datname = current_database() AND application_name = '" GS_PG_LOADER "'; "                                         \
+    "EXECUTE (SELECT string_agg(format('DROP %s IF EXISTS %s CASCADE', type, identity), '; ' "                         \
+    "ORDER BY type <> 'table') FROM pg_depend, "                                                                       \
+    "pg_identify_object(classid, objid, 0) WHERE refclassid = 'pg_namespace'::regclass AND refobjid = " SCHEMA         \
+    " AND type IN ('table', 'view', 'materialized view', 'sequence', 'function', 'procedure', 'type', "                \
+    "'aggregate', 'operator', 'collation', 'foreign table', 'text search configuration', 'text search dictionary')); " \
+    "END IF; "
 
 /* Returns `refusal` if `sql` selects a row. */
 static int refuse_if(struct gs_pg_link *link, const char *sql, int refusal, const char *reason) {
@@ -49,6 +51,11 @@ static int check_finished(const char *url, struct gs_problem *problem) {
     return error == 0 ? 0 : gs_problem_set(problem, error, NULL, "PostgreSQL: %s", link.trouble);
 }
 
+static int start_over(struct gs_pg_link *link) {
+    return run_long(link, "DO $$ BEGIN IF " SCHEMA " IS NULL THEN CREATE SCHEMA global_state; END IF; " EMPTY_IF_MARKED
+                          "CREATE TABLE " MARK " (); END $$");
+}
+
 int gs_pg_begin_restore(struct gs_postgres *postgres) {
     struct gs_pg_link *link = &postgres->link;
     struct gs_problem cause = {0};
@@ -58,25 +65,36 @@ int gs_pg_begin_restore(struct gs_postgres *postgres) {
     }
     int error = refuse_if(link, "SELECT FROM pg_class WHERE relnamespace = " SCHEMA " AND NOT " IS_MARKED, GS_EBUSY,
                           GS_POSTGRES_OCCUPIED);
-    if (error == 0) {
-        error =
-            run_long(link, "DO $$ BEGIN IF " SCHEMA " IS NULL THEN CREATE SCHEMA global_state; END IF; " EMPTY_IF_MARKED
-                           "CREATE TABLE " MARK " (); END $$");
-    }
+    error = error != 0 ? error : start_over(link);
     if (error != 0 || postgres->dump == NULL) {
         return error != 0 ? error : gs_pg_link_command(link, GS_PG_CREATE_MIGRATIONS);
     }
-    error = gs_postgres_load(postgres->url, postgres->dump, &cause);
+    error = gs_pg_load_begin(&postgres->load, postgres->url, postgres->dump, &cause);
+    if (postgres->load.could_be_bare && start_over(link) == 0) {
+        gs_pg_load_close(&postgres->load);
+        postgres->load = (struct gs_pg_load){.is_bare = true};
+        gs_restore_warn(&postgres->load.warnings, "", "the rows were loaded without your functions and types: %s",
+                        cause.detail);
+        error = gs_pg_load_begin(&postgres->load, postgres->url, postgres->dump, &cause);
+    }
     (void)snprintf(link->trouble, sizeof link->trouble, "%.*s", (int)sizeof link->trouble - 1, cause.detail);
     return error;
 }
 
-/* Without statistics, the node's first queries would be planned for empty tables. */
+/* Without statistics, the node's first queries would be planned for empty tables. They come first, because an added
+ * statistics object can make ANALYZE fail. */
+static int add(struct gs_store *store, struct gs_buffer *warnings, struct gs_problem *problem) {
+    struct gs_postgres *postgres = gs_postgres_of(store);
+    struct gs_pg_load *load = &postgres->load;
+    int error = gs_pg_problem(postgres, gs_pg_layout_analyze(&postgres->link), problem);
+    error = error != 0 || load->archive.count == 0 ? error : gs_pg_load_additions(load, postgres->url, problem);
+    gs_buffer_append(warnings, load->warnings.bytes, load->warnings.length);
+    return error;
+}
+
 static int finish(struct gs_store *store, struct gs_problem *problem) {
     struct gs_postgres *postgres = gs_postgres_of(store);
-    int error = gs_pg_layout_analyze(&postgres->link);
-    error = error != 0 ? error : run_long(&postgres->link, "DROP TABLE " MARK);
-    return gs_pg_problem(postgres, error, problem);
+    return gs_pg_problem(postgres, run_long(&postgres->link, "DROP TABLE " MARK), problem);
 }
 
 static void discard(const char *url) {
@@ -87,5 +105,9 @@ static void discard(const char *url) {
     gs_pg_link_close(&postgres.link);
 }
 
-const struct gs_restore_methods gs_postgres_restore = {
-    .check_finished = check_finished, .begin = gs_postgres_open_unfinished, .finish = finish, .discard = discard};
+const struct gs_restore_methods gs_postgres_restore = {.check_finished = check_finished,
+                                                       .begin = gs_postgres_open_unfinished,
+                                                       .add = add,
+                                                       .finish = finish,
+                                                       .predict = gs_pg_load_predict,
+                                                       .discard = discard};

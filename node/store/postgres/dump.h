@@ -1,0 +1,17 @@
+/* What load.c needs of a dump. The functions have the errors of gs_postgres_dump. */
+#ifndef GS_NODE_STORE_POSTGRES_DUMP_H
+#define GS_NODE_STORE_POSTGRES_DUMP_H
+
+#include "node/store/postgres/archive.h"
+
+#include <limits.h>
+
+/* Finds a pg_restore that loads the archive into a server of the major version `target`. */
+int gs_pg_dump_find_reader(const struct gs_pg_archive *archive, int target, char ret_program[PATH_MAX],
+                           struct gs_problem *problem);
+
+/* Appends the warnings (gs_restore_warn) that were recorded beside the dump at `path`: about the objects that it omits,
+ * and with `with_needs` also about those that its own objects need. Returns false if there is no such record. */
+bool gs_pg_dump_read_warnings(const char *path, bool with_needs, struct gs_buffer *warnings);
+
+#endif
