@@ -5,6 +5,7 @@
 #include "node/store/finder/finder.h"
 #include "node/store/finder/subject_key.h"
 #include "node/store/log/rewrite.h"
+#include "node/store/log_subjects.h"
 #include "node/store/note_place.h"
 #include "node/store/notes.h"
 
@@ -15,6 +16,8 @@
 enum {
     STEP_RECORDS = 32, /* commits wait for a step */
     STEP_LOOKUPS = 64,
+    STORE_LOOKUP_COST = 8,     /* in lookups of the search index */
+    STORE_SUBJECTS_MAX = 1024, /* for more, a scan costs less than their lookups in the store */
     NOTE_ENTRY_BYTES_MAX = 18,
     STEP_IS_FULL = 1
 };
@@ -217,6 +220,7 @@ static int begin(struct gs_subject_pass *pass, struct gs_store *store) {
         }
     }
     error = error == 0 && pass->pending > 0 ? check_index(pass, store) : error;
+    pass->stored = pass->pending <= STORE_SUBJECTS_MAX ? store->stored : 0;
     pass->end = error == 0 ? store->stored : 0;
     return error;
 }
@@ -229,20 +233,28 @@ struct step {
 };
 
 /* Finds the next record that may have an event of a pending subject. Returns 0, STEP_IS_FULL or GS_EBUSY. */
-static int find_next(struct step *step, uint64_t *ret_next) {
+static int find_next(struct step *step, struct gs_store *store, uint64_t *ret_next) {
     struct gs_subject_pass *pass = step->pass;
     *ret_next = UINT64_MAX;
     for (uint32_t i = 0; i < pass->pending; i++) {
         struct gs_pass_subject *subject = &pass->subjects[i];
         const uint64_t from = (subject->removed > step->position ? subject->removed : step->position) + 1;
         if (subject->next < from && from <= pass->indexed) {
-            const int error = step->lookups++ == STEP_LOOKUPS
+            const int error = step->lookups++ >= STEP_LOOKUPS
                                   ? STEP_IS_FULL
                                   : gs_finder_next_of_subject(pass->finder, &subject->id, from, false, &subject->next);
             if (error == STEP_IS_FULL || error == GS_EBUSY) {
                 return error;
             }
             pass->indexed = error == 0 ? pass->indexed : 0;
+        }
+        if (subject->next < from && from <= pass->stored) {
+            if (step->lookups >= STEP_LOOKUPS) {
+                return STEP_IS_FULL;
+            }
+            step->lookups += STORE_LOOKUP_COST;
+            subject->next = gs_store_next_of_subject(store, &subject->id, from);
+            pass->stored = subject->next > 0 ? pass->stored : from - 1;
         }
         const uint64_t next = subject->next > from ? subject->next : from;
         *ret_next = next < *ret_next ? next : *ret_next;
@@ -273,14 +285,14 @@ static int read_records(struct step *step, struct gs_store *store, bool *ret_is_
     int error = 0;
     while (error == 0 && step->position < pass->end && step->records < STEP_RECORDS) {
         uint64_t next = 0;
-        const int stop = find_next(step, &next);
+        const int stop = find_next(step, store, &next);
         if (stop != 0) {
             *ret_is_busy = stop == GS_EBUSY;
             break;
         }
         uint64_t last = 0;
         if (next <= pass->end) {
-            const uint32_t count = next <= pass->indexed ? 1 : STEP_RECORDS - step->records;
+            const uint32_t count = next <= pass->indexed || next <= pass->stored ? 1 : STEP_RECORDS - step->records;
             error = store->methods->inspect(store, next - 1, count, on_row, step, &last);
         }
         step->position = last >= next ? last : pass->end;

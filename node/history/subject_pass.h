@@ -1,7 +1,7 @@
 /* One pass over the log that removes the `data` and `metadata` of erased subjects' events, in short steps.
  *
- * The pass reads only the records that the search index names for its subjects, and scans the part of the log that the
- * index lacks. It skips damaged records, and then returns to the first one and waits for its repair.
+ * The pass reads only the records that the search index or the store's own (node/store/log_subjects.h) names for its
+ * subjects, and scans the rest. It skips damaged records, and then returns to the first one and waits for its repair.
  *
  * A local note records how far each erasure has been carried out, so a later pass omits that work, also after a
  * restart. The note names the record that was the log's last one, and is ignored if the log lacks that record.
@@ -26,6 +26,7 @@ struct gs_subject_pass {
     uint32_t count, capacity, pending;
     uint64_t position, end; /* of the log; `end` is 0 before the first step */
     uint64_t indexed;       /* the search index is used up to this position */
+    uint64_t stored;        /* after it, the store's index is used up to this one, which a failed lookup lowers */
     uint64_t first_damaged; /* a position, or 0 */
     struct gs_aside_cursor asides;
 };

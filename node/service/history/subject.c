@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/history/finding.h"
+#include "node/store/log_subjects.h"
 
 #include <globalstate/json.h>
 
@@ -22,19 +23,26 @@ int gs_subject_search_begin(const struct gs_request *request, const struct gs_lo
                             struct gs_subject_search *search) {
     struct gs_history_reader *reader = look->past.reader;
     uint64_t unused = 0;
-    /* Responses give this name to the events of all erased subjects, so the index does not have it. */
-    struct gs_finder *finder =
-        gs_slice_is(subject, GS_ERASED_ACTOR) ? NULL : gs_finding_finder(request->service->finding);
-    const int error = finder != NULL ? gs_finder_build(finder, reader, &unused) : 0;
-    *search = (struct gs_subject_search){
-        .finder = error == 0 ? finder : NULL, .id = gs_actor_id_from_name(subject), .end_ms = gs_mono_ms() + PAGE_MS};
+    uint64_t left = 0;
+    /* Responses give this name to the events of all erased subjects, so no index has it. */
+    const bool is_indexed = !gs_slice_is(subject, GS_ERASED_ACTOR);
+    struct gs_finder *finder = is_indexed ? gs_finding_finder(request->service->finding) : NULL;
+    const int error = finder != NULL ? gs_finder_build(finder, reader, &left) : GS_ENOTFOUND;
+    *search = (struct gs_subject_search){.reader = is_indexed && (error != 0 || left > 0) ? reader : NULL,
+                                         .finder = error == 0 ? finder : NULL,
+                                         .id = gs_actor_id_from_name(subject),
+                                         .end_ms = gs_mono_ms() + PAGE_MS};
     return error == GS_ESTORE ? error : reader->methods->extent(reader, &unused, &search->last);
 }
 
 uint64_t gs_subject_search_next(struct gs_subject_search *search, uint64_t position) {
-    uint64_t next = position;
-    if (search->finder == NULL || position > search->last ||
-        gs_finder_next_of_subject(search->finder, &search->id, position, true, &next) != 0) {
+    if (position > search->last) {
+        return position;
+    }
+    uint64_t next = search->reader != NULL ? gs_history_next_of_subject(search->reader, &search->id, position) : 0;
+    search->reader = next > 0 ? search->reader : NULL;
+    if (next == 0 && (search->finder == NULL ||
+                      gs_finder_next_of_subject(search->finder, &search->id, position, true, &next) != 0)) {
         search->finder = NULL;
         return position;
     }

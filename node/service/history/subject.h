@@ -11,7 +11,8 @@ int gs_subject_read(const struct gs_request *request, struct gs_slice *ret_subje
 
 /* Skips the records that have no event of a subject. It is valid while its read transaction is. */
 struct gs_subject_search {
-    struct gs_finder *finder; /* NULL: no record is skipped */
+    struct gs_history_reader *reader; /* unless NULL, the store's index is asked first */
+    struct gs_finder *finder;         /* if both are NULL, no record is skipped */
     struct gs_actor_id id;
     uint64_t last; /* the last record that can be read */
     uint64_t end_ms;

@@ -43,7 +43,7 @@ static int write_candidates(struct gs_feed *feed, struct gs_subject_search *sear
                             feed->out->length <= GS_LOOK_BODY_MAX &&
                             (read == 0 || gs_subject_search_has_time(search));) {
         const uint64_t next = gs_subject_search_next(search, feed->place.position);
-        const uint64_t count = search->finder != NULL ? 1 : SCANNED_AT_ONCE;
+        const uint64_t count = search->finder != NULL || search->reader != NULL ? 1 : SCANNED_AT_ONCE;
         feed->place = next == feed->place.position ? feed->place : (struct gs_feed_place){.position = next};
         if (next + count > search->last) {
             return gs_feed_write(feed, search->last, fault);

@@ -11,8 +11,9 @@ static int delete_after(struct gs_postgres *postgres, uint64_t after, uint64_t p
     (void)snprintf(sql, sizeof sql,
                    "DELETE FROM delta_log WHERE position > %" PRIu64
                    "; DELETE FROM event_versions WHERE position > %" PRIu64 "; "
+                   "DELETE FROM log_subjects WHERE last_position > %" PRIu64 "; "
                    "UPDATE projection SET position = %" PRIu64 "; " GS_PG_WITNESS_REVOKE,
-                   after, projected, projected);
+                   after, projected, after, projected);
     postgres->checkpoint = (struct gs_pg_checkpoint){0};
     int error = gs_pg_segments_cut(&postgres->link, after);
     error = error != 0 ? error : gs_pg_link_command(&postgres->link, sql);
@@ -46,8 +47,8 @@ int gs_postgres_set_aside(struct gs_store *store, uint64_t now_ms, char ret_wher
     (void)snprintf(ret_where, GS_STORE_ASIDE_MAX, "global_state.delta_log_aside_%" PRIu64, now_ms);
     (void)snprintf(sql, sizeof sql,
                    "CREATE TABLE delta_log_aside_%" PRIu64 " AS TABLE delta_log; CREATE TABLE "
-                   "log_base_aside_%" PRIu64 " AS TABLE log_base",
-                   now_ms, now_ms);
+                   "log_base_aside_%" PRIu64 " AS TABLE log_base; SELECT stop_sampling('delta_log_aside_%" PRIu64 "')",
+                   now_ms, now_ms, now_ms);
     int error = postgres->failed ? GS_EIO : gs_pg_connect(postgres, NULL);
     postgres->link.wait_ms = -1; /* a log of any length */
     error = error == 0 ? gs_pg_link_command(&postgres->link, "BEGIN") : error;
@@ -70,7 +71,8 @@ int gs_postgres_forget_index(struct gs_store *store) {
     struct gs_pg_link *link = &postgres->link;
     int error = postgres->failed ? GS_EIO : gs_pg_connect(postgres, NULL);
     error = error != 0 ? error : gs_pg_link_command(link, "BEGIN; DELETE FROM projection");
-    error = error != 0 ? error : gs_pg_clear_tables(link, "event_store, event_versions, aggregates, origins");
+    error =
+        error != 0 ? error : gs_pg_clear_tables(link, "event_store, event_versions, aggregates, origins, log_subjects");
     if (error == 0) {
         error = gs_pg_link_command(link, "INSERT INTO projection (position, written_at) VALUES (0, now()); COMMIT");
     }

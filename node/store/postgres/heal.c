@@ -1,6 +1,7 @@
 /* Looking at damaged rows, and putting sound records in their place. */
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
+#include "node/store/postgres/subject_runs.h"
 
 #include <string.h>
 
@@ -105,6 +106,7 @@ static int replace(struct gs_postgres *postgres, const uint64_t *positions, cons
     error = error != 0 ? error : take_out(postgres, positions, count);
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         error = put(postgres, positions[i], records[i]);
+        error = error != 0 ? error : gs_pg_subjects_doubt(&postgres->link, positions[i]);
     }
     return error != 0 ? error : gs_pg_segments_show_heads(&postgres->link);
 }

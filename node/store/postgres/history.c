@@ -5,6 +5,7 @@
 #include "node/store/postgres/impl.h"
 #include "node/store/postgres/project.h"
 #include "node/store/postgres/split.h"
+#include "node/store/postgres/subject_runs.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -443,6 +444,11 @@ static const struct gs_history_methods methods = {
     .split_part = split_part,
     .close = close_reader,
 };
+
+uint64_t gs_history_next_of_subject(struct gs_history_reader *reader, const struct gs_actor_id *id, uint64_t position) {
+    const bool is_postgres = reader->methods->close == close_reader;
+    return is_postgres ? gs_pg_subjects_next(&reader_of(reader)->link, id, position) : 0;
+}
 
 int gs_postgres_open_history(struct gs_store *store, struct gs_history_reader **ret_reader) {
     return gs_postgres_look(gs_postgres_of(store)->url, ret_reader);

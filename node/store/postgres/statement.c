@@ -213,6 +213,9 @@ const struct gs_pg_statement gs_pg_plain_statements[] = {
      "WHERE c.position <= (SELECT s.position FROM aggregate_states s WHERE s.type = c.type AND s.id = c.id "
      "ORDER BY s.version LIMIT 1) GROUP BY 1, 2, 3, 4 ORDER BY 1",
      GS_PG_PROJECTOR},
+    {"subject_runs", "SELECT subject_runs_end(), subject_run_length()", GS_PG_PROJECTOR},
+    {"add_subject_run", "SELECT add_subject_run($1::bigint, $2::bigint, $3::bigint, $4::bigint[], $5::bigint[])",
+     GS_PG_PROJECTOR},
     {"next_aggregate", "SELECT coalesce(max(number), 0) + 1 FROM aggregates", GS_PG_PROJECTOR},
     {"origins", "SELECT number, origin FROM origins ORDER BY number", GS_PG_PROJECTOR | GS_PG_READER},
     {"slice",

@@ -1,6 +1,7 @@
 /* What a PostgreSQL database must be before a node uses it, and what the engine makes of damage and strangers. */
 #include "node/store/engines.h"
 #include "node/store/postgres/impl.h"
+#include "node/store/postgres/subject_runs.h"
 #include "store_fixture.h"
 
 #include <setjmp.h>
@@ -314,6 +315,45 @@ static void test_the_projector_recovers_from_a_failed_preparation(void **state) 
     assert_int_equal(store_fixture_sql(fixture, "SELECT position FROM projection"), 1);
 }
 
+static void extend_subjects(struct gs_store *store) {
+    for (bool more = true; more;) {
+        assert_int_equal(store->methods->project(store, 100, &more), 0);
+        assert_int_equal(gs_pg_subjects_extend(&gs_postgres_of(store)->projector, &more), 0);
+    }
+}
+
+static void test_unknown_records_can_have_any_subject(void **state) {
+    struct store_fixture *fixture = *state;
+    struct gs_store *store = fixture->store;
+    const struct gs_actor_id absent = gs_actor_id(gs_slice_make("absent", 6));
+    struct test_author author;
+    test_author_init(&author, 1);
+    sql(fixture, "CREATE OR REPLACE FUNCTION global_state.subject_run_length() RETURNS bigint LANGUAGE sql AS "
+                 "'SELECT 4::bigint'");
+    for (int i = 0; i < 14; i++) {
+        store_fixture_append(fixture, &author, 2, 0);
+    }
+    assert_int_equal(store->methods->project(store, 100, &(bool){false}), 0);
+    sql(fixture, "UPDATE global_state.delta_log SET record = 'damaged' WHERE position = 10");
+    extend_subjects(store);
+    assert_int_equal(gs_store_next_of_subject(store, &absent, 1), 10);
+    assert_int_equal(gs_store_next_of_subject(store, &absent, 11), 13);
+    assert_int_equal(gs_store_next_of_subject(store, &absent, 13), 0);
+    /* A peer's copy can have data that the indexed record lacked. */
+    const struct gs_buffer *copy = &fixture->log.records[2].bytes;
+    const struct gs_slice record = gs_slice_make(copy->bytes, copy->length);
+    assert_int_equal(store->methods->heal(store, &(uint64_t){3}, &record, 1), 0);
+    assert_int_equal(gs_store_next_of_subject(store, &absent, 1), 3);
+    /* Other records will take the positions after a cut. */
+    assert_int_equal(store->methods->cut(store, 6, (struct gs_slice){0}, 0), 0);
+    assert_int_equal(gs_store_next_of_subject(store, &absent, 4), 5);
+    assert_int_equal(gs_store_next_of_subject(store, &absent, 5), 0);
+    /* Retention leaves a record in the second run, and none in the first. */
+    sql(fixture, "SET search_path = global_state; INSERT INTO log_base VALUES (true, 8, '', ''); "
+                 "SELECT add_subject_run(4, 8, 1, '{}', '{}'), add_subject_run(8, 12, 8, '{}', '{}')");
+    assert_int_equal(store_fixture_sql(fixture, "SELECT min(last_position) FROM log_subjects"), 8);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_settings_that_lose_writes, setup, teardown),
@@ -330,6 +370,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_idle_lock_expires_only_after_recovery, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_stricter_isolation_level_is_not_inherited, setup, teardown),
         cmocka_unit_test_setup_teardown(test_the_projector_recovers_from_a_failed_preparation, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_unknown_records_can_have_any_subject, setup, teardown),
         cmocka_unit_test(test_nobody_there),
         cmocka_unit_test(test_shown_url),
     };

@@ -211,8 +211,9 @@ int gs_pg_segments_copy(struct gs_pg_link *link, const char *table) {
             char sql[400];
             (void)snprintf(sql, sizeof sql,
                            "CREATE TABLE IF NOT EXISTS %s_segments (LIKE log_segments); INSERT INTO %s_segments "
-                           "SELECT * FROM log_segments WHERE last_position = %" PRIu64,
-                           table, table, loaded.stored.last);
+                           "SELECT * FROM log_segments WHERE last_position = %" PRIu64
+                           "; SELECT stop_sampling('%s_segments')",
+                           table, table, loaded.stored.last, table);
             error = gs_pg_link_command(link, sql);
         } else if (error == 0) {
             error = insert_rows(link, table, &loaded.records);
