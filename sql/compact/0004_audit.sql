@@ -1,5 +1,8 @@
 -- The audit log: narrow rows that refer to shared texts, and the view audit_log (node/store/audit/README.md).
 
+DROP INDEX IF EXISTS audit_log_target_blocks, audit_log_other_kinds, audit_log_hour_blocks;
+DROP FUNCTION audit_find, audit_expire, missing_audit_indexes;
+
 DO $$
 DECLARE
     dependents text := (SELECT string_agg(name, ', ' ORDER BY name) FROM (
@@ -292,16 +295,27 @@ BEGIN
     RETURN removed = 500;
 END $$;
 
+-- No entry of the period has a number from the result up to `below`. It takes two lookups for each hour of the period.
+CREATE FUNCTION audit_period_end(below bigint, since_ms bigint, until_ms bigint) RETURNS bigint
+LANGUAGE sql STABLE AS $$
+WITH RECURSIVE hours (hour) AS (SELECT until_ms / 3600000 + 1
+    UNION ALL SELECT (SELECT max(minute / 60) FROM audit_forms WHERE minute / 60 < hour)
+    FROM hours WHERE hour > since_ms / 3600000)
+SELECT least(below, coalesce((max((SELECT number FROM audit_forms WHERE minute / 60 BETWEEN hour AND hour
+    AND number < below AND minute BETWEEN since_ms / 60000 AND until_ms / 60000
+    ORDER BY minute / 60 DESC, number DESC LIMIT 1)) | 4095) + 2, 0)) FROM hours
+$$;
+
 -- Returns the newest `size` rows below the number `below` that match, in any order, with duplicates and further matches.
 -- It reads pieces of a few thousand entries at most: the runs of a name, or blocks of numbers.
 CREATE FUNCTION audit_search(below bigint, since_ms bigint, until_ms bigint, of_kind text, subjects text[], prefix text,
-                             size bigint, least_count bigint) RETURNS SETOF audit_log LANGUAGE plpgsql STABLE
+                             beyond text, size bigint, least_count bigint)
+RETURNS SETOF audit_log LANGUAGE plpgsql STABLE
 SET jit = off SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET join_collapse_limit = 1
 AS $$
 DECLARE
     since timestamptz := audit_time(since_ms);
     until timestamptz := audit_time(until_ms);
-    beyond text COLLATE "C" := prefix || repeat(chr(1114111), 76); -- follows every text with the prefix
     above bigint := 0;    -- only greater numbers can still be part of the result
     best bigint[] := '{}';
     place bigint;         -- the blocks from here on are done
@@ -321,15 +335,12 @@ BEGIN
         WITH RECURSIVE firsts AS ((SELECT minute, number FROM audit_forms WHERE minute / 60 >= since_ms / 3600000
                 AND minute >= since_ms / 60000 ORDER BY minute / 60, number LIMIT 1)
             UNION ALL SELECT f.* FROM firsts, LATERAL (SELECT minute, number FROM audit_forms
-                WHERE minute / 60 > firsts.minute / 60 ORDER BY minute / 60, number LIMIT 1) AS f)
+                WHERE minute / 60 > firsts.minute / 60 AND minute / 60 <= until_ms / 3600000
+                ORDER BY minute / 60, number LIMIT 1) AS f)
         SELECT coalesce(min(number) - 1, below) INTO above FROM firsts;
     END IF;
     IF until_ms / 3600000 <= (SELECT max(minute / 60) FROM audit_forms) THEN
-        WITH RECURSIVE lasts AS ((SELECT minute, number FROM audit_forms WHERE minute / 60 <= until_ms / 3600000
-                AND minute <= until_ms / 60000 ORDER BY minute / 60 DESC, number DESC LIMIT 1)
-            UNION ALL SELECT f.* FROM lasts, LATERAL (SELECT minute, number FROM audit_forms
-                WHERE minute / 60 < lasts.minute / 60 ORDER BY minute / 60 DESC, number DESC LIMIT 1) AS f)
-        SELECT least(below, coalesce((max(number) | 4095) + 2, 0)) INTO below FROM lasts;
+        below := audit_period_end(below, since_ms, until_ms);
     END IF;
     place := below;
     WHILE above < below LOOP
@@ -367,6 +378,9 @@ BEGIN
             late := run.day + interval '24 hours';
             at_name := run.name;
             at_number := CASE WHEN run.number <= above THEN 0 ELSE least(run.number, place) END;
+            IF at_number > 0 AND late <= since THEN -- times do not always follow numbers
+                at_number := audit_period_end(at_number, since_ms, until_ms);
+            END IF;
         ELSE
             EXIT WHEN NOT by_path;
             -- After the paths, only the targets of forms are left.
@@ -380,6 +394,9 @@ BEGIN
                 AND minute BETWEEN since_ms / 60000 AND until_ms / 60000;
             piece := format('stored BETWEEN %s AND %s', place, place + 4095);
             blocks := blocks + 1;
+            IF early IS NULL AND since_ms > 0 THEN
+                place := audit_period_end(place, since_ms, until_ms) & ~4095::bigint;
+            END IF;
         END IF;
         CONTINUE WHEN (piece IS NOT NULL AND late > since AND early <= until) IS NOT TRUE;
         FOR entry IN EXECUTE format('SELECT * FROM (SELECT number, time, last, kind, subject, address, action, target,
@@ -387,9 +404,9 @@ BEGIN
                 WHERE %s AND time >= $1 AND time < $2 AND number + 0 > $3 AND number + 0 < $4 AND count >= $5
                 OFFSET 0) AS r
             WHERE last >= $6 AND time <= $7 AND $8 IN ('''', kind) AND ($9 = ''{}'' OR subject = ANY ($9))
-                AND starts_with(target, $10) ORDER BY number DESC LIMIT $11', piece)
+                AND target BETWEEN $10 AND $12 ORDER BY number DESC LIMIT $11', piece)
             USING greatest(early, to_timestamp(since_ms / 60000 * 60)), late, above, below, least_count, since, until,
-                of_kind, subjects, prefix, size
+                of_kind, subjects, prefix, size, beyond
         LOOP
             RETURN NEXT entry;
             best := best || entry.number;

@@ -28,6 +28,7 @@ const char *gs_job_health_name(enum gs_job_id job) {
         [GS_JOB_ID_HISTORY_INDEX] = "history_index",
         [GS_JOB_ID_AUDIT] = "audit",
         [GS_JOB_ID_AUDIT_RETENTION] = "audit_retention",
+        [GS_JOB_ID_AUDIT_INDEX] = "audit_index",
         [GS_JOB_ID_REPORTING] = "reporting",
         [GS_JOB_ID_METADATA] = "metadata",
         [GS_JOB_ID_IDEMPOTENCY_KEYS] = "idempotency_keys",

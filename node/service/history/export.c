@@ -137,6 +137,7 @@ static int write_audit(const struct gs_request *request, int list, const char *r
                    (const char *)exporting->type.bytes, (int)exporting->id.length, (const char *)exporting->id.bytes);
     const struct gs_audit_query query = {.kind = -1,
                                          .target = gs_slice_make(path, strcspn(path, ":")),
+                                         .path = gs_text_slice(path),
                                          .until_ms = UINT64_MAX,
                                          .before = exporting->lists[list].at,
                                          .limit = GS_AUDIT_PAGE_MAX};

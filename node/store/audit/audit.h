@@ -70,6 +70,9 @@ struct gs_audit_query {
     struct gs_slice subject; /* exactly, or a player as player:PLAYER_ID; empty: any */
     struct gs_slice target;  /* begins with; empty: any */
     int kind;                /* −1: any */
+    /* Unless it is empty, the engine may omit targets that are neither this path nor below it, however their colons
+     * are encoded. It begins with `target`, which must end before its first colon. */
+    struct gs_slice path;
     uint64_t since_ms, until_ms;
     uint64_t before; /* entries with a lesser number; 0: from the newest */
     uint32_t limit;

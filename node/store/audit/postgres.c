@@ -7,6 +7,7 @@
 #include "node/model/actor.h"
 #include "node/store/audit/engine.h"
 #include "node/store/audit/postgres_compact.h"
+#include "node/store/audit/postgres_indexes.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
 #include "node/store/postgres/layout.h"
@@ -19,7 +20,7 @@
 /* 9999-12-31, in milliseconds: what comes later is no time of PostgreSQL. */
 #define LAST_MS UINT64_C(253402300799000)
 
-enum { TRIM_ROWS = 10000, SUM_COLUMNS = 10, FOLD_AFTER_MS = 2000 };
+enum { TRIM_ROWS = 10000, SUM_COLUMNS = 10, FOLD_AFTER_MS = 2000, DAY_MS = 86400000 };
 
 /* The arrays for the statement add_sums. */
 struct sums {
@@ -33,6 +34,10 @@ struct postgres_engine {
     struct gs_pg_link link;
     char *url;                   /* owned */
     const struct layout *layout; /* of the connected database */
+    /* Only the plain layout uses these. */
+    struct gs_audit_indexer indexer;
+    uint64_t trimmed_ms;  /* no entry is older, unless SQL has inserted it */
+    uint64_t trimmed_day; /* once a day, retention therefore begins with the oldest entry */
     /* Only the compact layout uses the rest. */
     struct gs_audit_writer writer;
     uint64_t open_minute; /* no earlier minute has sums that are not folded */
@@ -44,12 +49,21 @@ struct layout {
     const struct gs_pg_statement *statements;
     int (*write)(struct postgres_engine *engine, const struct gs_audit_row *first, uint64_t batch);
     int (*trim)(struct postgres_engine *engine, uint64_t before_ms);
+    bool (*tend)(struct postgres_engine *engine);
 };
 
 #define SHOWN_COLUMNS                                                                                               \
     "number, (extract(epoch FROM time) * 1000)::bigint, (extract(epoch FROM last) * 1000)::bigint, kind, subject, " \
     "address, action, target, status, code, request_id, count"
 #define FIND_PLAYER "SELECT subject FROM audit_players WHERE id = decode($1::text, 'hex')"
+/* The ranges of targets that a query reads: those with the prefix $6, or else the path $10 with what is below it. Only
+ * entries from before release 0.4 have an encoded colon, so all that begin like the path are read. */
+#define TARGET_RANGES                                                                                             \
+    "(SELECT prefix, prefix || ending || repeat(chr(1114111), 76) AS beyond FROM (SELECT $6::text, '' WHERE "     \
+    "$10::text = '' "                                                                                             \
+    "UNION ALL SELECT $10::text, '/' WHERE $10::text <> '' UNION ALL SELECT left($10::text, at - 1) || '%3', '' " \
+    "FROM generate_series(1, length($10::text)) AS at WHERE substr($10::text, at, 1) = ':') AS each (prefix, "    \
+    "ending)) AS ranges"
 
 static const struct gs_pg_statement plain_statements[] = {
     {"begin_batch", "UPDATE audit_position SET batch = $1::bigint WHERE batch <> $1::bigint", 0},
@@ -62,20 +76,14 @@ static const struct gs_pg_statement plain_statements[] = {
      "count = audit_log.count + excluded.count, last = greatest(audit_log.last, excluded.last), "
      "address = excluded.address",
      0},
-    /* The lower bound on `time` lets audit_log_by_time serve `since`: a sum ends in the minute in which it began. */
     {"query",
-     "SELECT " SHOWN_COLUMNS " FROM audit_log WHERE number < $1::bigint AND "
-     "last >= to_timestamp($2::bigint / 1000.0) AND time <= to_timestamp($3::bigint / 1000.0) AND "
-     "($2::bigint = 0 OR time >= to_timestamp($2::bigint / 60000 * 60)) AND ($4::text = '' OR kind = $4::text) AND "
-     "($5::text = '' OR ($9::text = '' AND subject = $5::text) OR "
-     "($9::text <> '' AND subject IN ($5::text, $9::text))) AND "
-     "($6::text = '' OR starts_with(target, $6::text)) AND count >= $8::bigint ORDER BY number DESC LIMIT $7::bigint",
+     "SELECT " SHOWN_COLUMNS
+     " FROM (SELECT $5::text UNION SELECT $9::text WHERE $9::text <> '') AS subjects (name), " TARGET_RANGES
+     ", audit_find($1::bigint, $2::bigint, $3::bigint, $4::text, name, prefix, beyond, $7::bigint, "
+     "$8::bigint) ORDER BY number DESC LIMIT $7::bigint",
      0},
     {"find_player", FIND_PLAYER, 0},
-    {"trim",
-     "DELETE FROM audit_log WHERE number IN (SELECT number FROM audit_log WHERE "
-     "time < to_timestamp($1::bigint / 1000.0) LIMIT $2::bigint)",
-     0},
+    {"trim", "SELECT audit_expire($1::bigint, $2::bigint, $3::bigint)", 0},
     {NULL, NULL, 0},
 };
 
@@ -86,9 +94,10 @@ static const struct gs_pg_statement compact_statements[] = {
      0},
     {"begin_copy", "UPDATE audit_position SET number = $1::bigint RETURNING 0::bigint", 0},
     {"query",
-     "SELECT DISTINCT ON (number) " SHOWN_COLUMNS " FROM (SELECT * FROM audit_search($1::bigint, $2::bigint, "
+     "SELECT DISTINCT ON (number) " SHOWN_COLUMNS " FROM (SELECT s.* FROM " TARGET_RANGES
+     ", audit_search($1::bigint, $2::bigint, "
      "$3::bigint, $4::text, array_remove(ARRAY[$5::text, CASE WHEN $9::text <> $5::text THEN $9::text ELSE '' END], "
-     "''), $6::text, $7::bigint, $8::bigint) "
+     "''), prefix, beyond, $7::bigint, $8::bigint) AS s "
      "UNION ALL SELECT number, time, last, kind, subject, address, action, '', status, code, '', count, minute "
      "FROM audit_open_sums WHERE $6::text = '' AND $4::text NOT IN ('write', 'admin') AND $4::text IN ('', kind) AND "
      "minute BETWEEN $2::bigint / 60000 AND $3::bigint / 60000 AND number < $1::bigint AND "
@@ -226,6 +235,7 @@ static int write_plain(struct postgres_engine *engine, const struct gs_audit_row
     struct sums sums = {0};
     int error = GS_ESTORE;
     for (const struct gs_audit_row *row = first; row != NULL; row = row->next) {
+        engine->trimmed_ms = row->kept.time_ms < engine->trimmed_ms ? row->kept.time_ms : engine->trimmed_ms;
         if (row->summed) {
             put_sum(row, &sums);
         } else {
@@ -245,13 +255,21 @@ static int write_plain(struct postgres_engine *engine, const struct gs_audit_row
 
 static int trim_plain(struct postgres_engine *engine, uint64_t before_ms) {
     struct gs_pg_parameters parameters = {.count = 0};
+    PGresult *result = NULL;
+    gs_pg_add_number(&parameters, engine->trimmed_day == before_ms / DAY_MS ? engine->trimmed_ms : 0);
     gs_pg_add_number(&parameters, before_ms);
     gs_pg_add_number(&parameters, TRIM_ROWS);
-    PGresult *result = NULL;
     const int error = gs_pg_link_run(&engine->link, "trim", &parameters, &result);
-    const bool more = error == 0 && strtol(PQcmdTuples(result), NULL, 10) == TRIM_ROWS;
+    if (error == 0) {
+        engine->trimmed_ms = gs_pg_number(result, 0, 0);
+        engine->trimmed_day = before_ms / DAY_MS;
+    }
     PQclear(result);
-    return more ? 1 : error;
+    return error != 0 ? error : engine->trimmed_ms < before_ms;
+}
+
+static bool build_indexes(struct postgres_engine *engine) {
+    return gs_audit_indexer_tend(&engine->indexer, &engine->link, engine->url);
 }
 
 /* Runs a statement that takes one number and returns one. */
@@ -313,17 +331,33 @@ static int trim_compact(struct postgres_engine *engine, uint64_t before_ms) {
     return error != 0 ? error : (int)more;
 }
 
-static const struct layout plain = {plain_statements, write_plain, trim_plain};
-static const struct layout compact = {compact_statements, write_compact, trim_compact};
+/* Folds the counts of one minute that has ended. audit_log shows the same rows before and after, so a failure only
+ * postpones it. */
+static bool fold(struct postgres_engine *engine) {
+    const uint64_t minute = current_minute();
+    if (engine->open_minute >= minute || gs_mono_ms() < engine->fold_ms) {
+        return false;
+    }
+    if (call(&engine->link, "fold", minute, &engine->open_minute) != 0) {
+        engine->fold_ms = gs_mono_ms() + GS_AUDIT_MINUTE_MS;
+        return false;
+    }
+    return engine->open_minute < minute;
+}
+
+static const struct layout plain = {plain_statements, write_plain, trim_plain, build_indexes};
+static const struct layout compact = {compact_statements, write_compact, trim_compact, fold};
 
 /* Plans are made for each question: which index serves it depends on what is asked for. */
 static int connect(struct postgres_engine *engine) {
     struct gs_pg_link *link = &engine->link;
     link->fails_fast = engine->base.fails_fast;
     engine->base.reason = link->trouble;
-    if (link->conn != NULL) {
+    /* The server may have ended an idle session. The background job retries by itself, but a request does not. */
+    if (link->conn != NULL && (!link->fails_fast || gs_pg_link_command(link, "") != GS_ESTORE)) {
         return 0;
     }
+    engine->trimmed_ms = 0;
     gs_audit_writer_forget(&engine->writer); /* the server may be a standby that lacks the last commits */
     int error = gs_pg_link_open(link, engine->url, "globalstate audit");
     error = error != 0 ? error : gs_pg_session_check(link);
@@ -352,19 +386,9 @@ static int trim(struct gs_audit_engine *base, uint64_t before_ms) {
     return error != 0 ? error : engine->layout->trim(engine, before_ms);
 }
 
-/* Folds the counts of one minute that has ended. audit_log shows the same rows before and after, so a failure only
- * postpones it. */
-static bool fold(struct gs_audit_engine *base) {
+static bool tend(struct gs_audit_engine *base) {
     struct postgres_engine *engine = engine_of(base);
-    const uint64_t minute = current_minute();
-    if (engine->link.conn == NULL || engine->open_minute >= minute || gs_mono_ms() < engine->fold_ms) {
-        return false;
-    }
-    if (connect(engine) != 0 || call(&engine->link, "fold", minute, &engine->open_minute) != 0) {
-        engine->fold_ms = gs_mono_ms() + GS_AUDIT_MINUTE_MS;
-        return false;
-    }
-    return engine->open_minute < minute;
+    return engine->link.conn != NULL && connect(engine) == 0 && engine->layout->tend(engine);
 }
 
 static struct gs_slice column(const PGresult *rows, int row, int index) {
@@ -421,6 +445,7 @@ static int show_rows(struct postgres_engine *engine, const struct gs_audit_query
     gs_pg_add_number(&parameters, (uint64_t)query->limit + 1);
     gs_pg_add_number(&parameters, gs_audit_query_has_references(query) ? 0 : 1);
     add_text(&parameters, alias);
+    add_text(&parameters, query->path);
     int error = connect(engine);
     if (error == 0) {
         error = gs_pg_link_run(&engine->link, "query", &parameters, &rows) == 0 ? 0 : GS_ESTORE;
@@ -468,13 +493,14 @@ static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query 
 static void close_engine(struct gs_audit_engine *base) {
     struct postgres_engine *engine = engine_of(base);
     gs_pg_link_close(&engine->link);
+    gs_pg_link_close(&engine->indexer.link);
     gs_audit_writer_forget(&engine->writer);
     free(engine->url);
     free(engine);
 }
 
 static const struct gs_audit_engine_methods methods = {
-    .local = false, .write = write_rows, .trim = trim, .query = query_rows, .tend = fold, .close = close_engine};
+    .local = false, .write = write_rows, .trim = trim, .query = query_rows, .tend = tend, .close = close_engine};
 
 int gs_audit_postgres_open(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
                            struct gs_problem *problem) {
