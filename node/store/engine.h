@@ -95,6 +95,9 @@ struct gs_store_engine {
     /* NULL if the engine cannot load the backups of another one. See conversion.h. */
     const struct gs_conversion_methods *conversion;
 
+    /* Calls `warn` for each missing privilege or risky setting of an open store's server. NULL without a server. */
+    void (*check_setup)(struct gs_store *store, void (*warn)(const char *text));
+
     /* NULL (both) if the engine has only one layout (layout.h). Whether an open store has the compact one. */
     bool (*is_compact)(struct gs_store *store);
     /* Converts the existing store to the compact layout, or continues such a conversion. Has the errors of

@@ -51,6 +51,7 @@ int gs_sqlite_strip_asides(const char *path, const struct gs_aside_removal *remo
 int gs_postgres_strip_asides(const char *url, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor,
                              struct gs_problem *problem);
 
+void gs_postgres_check_setup(struct gs_store *store, void (*warn)(const char *text));
 bool gs_postgres_is_compact(struct gs_store *store);
 int gs_postgres_compact(const char *url, const struct gs_copy_progress *progress, struct gs_problem *problem);
 

@@ -48,6 +48,7 @@ static const struct gs_store_engine engines[] = {
         .check_dump = gs_postgres_check_dump,
         .restore = &gs_postgres_restore,
         .conversion = &gs_postgres_conversion,
+        .check_setup = gs_postgres_check_setup,
         .is_compact = gs_postgres_is_compact,
         .compact = gs_postgres_compact,
     },

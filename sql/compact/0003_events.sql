@@ -203,7 +203,7 @@ BEGIN
             'ALTER head SET STATISTICS 0, ALTER numbers SET STATISTICS 0, ALTER texts SET STATISTICS 0; '
             'ALTER TABLE event_data ATTACH PARTITION %1$I FOR VALUES FROM (%2$L) TO (%3$L)',
             part, month, month + interval '1 month');
-        PERFORM limit_privileges('event_store', part::regclass);
+        PERFORM limit_privileges('event_store', part::regclass), pass_on_ownership();
     END IF;
 END $$;
 DROP FUNCTION set_event_identity;

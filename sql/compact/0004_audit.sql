@@ -186,7 +186,7 @@ BEGIN
                 ALTER TABLE audit_entries ATTACH PARTITION %1$s FOR VALUES FROM (%2$L) TO (%3$L)',
                 part, day, day + interval '24 hours');
             PERFORM brin_desummarize_range((part || '_by_place')::regclass, 0);
-            PERFORM limit_privileges('audit_log', part::regclass);
+            PERFORM limit_privileges('audit_log', part::regclass), pass_on_ownership();
         END IF;
         -- Only full ranges are summarized, because each insertion would rewrite the summary. From version 16 on, a
         -- table can end with 64 unused pages.

@@ -5,4 +5,7 @@
 CREATE FUNCTION layout() RETURNS text LANGUAGE sql STABLE AS $$ SELECT 'plain' $$;
 
 -- The node compresses state bodies itself (node/store/index/body.h). Existing values stay as they are.
-ALTER TABLE aggregate_states ALTER body SET STORAGE EXTERNAL;
+DO $$ BEGIN
+    ALTER TABLE aggregate_states ALTER body SET STORAGE EXTERNAL;
+EXCEPTION WHEN insufficient_privilege THEN NULL; -- the role is not the owner, and the server only wastes some time
+END $$;

@@ -73,6 +73,7 @@ process_tests = [
   ['going_back', files('storage/test_going_back.py'), [], 400],
   ['books', files('storage/test_books.py'), [], 180],
   ['disk', files('storage/test_disk.py'), [fail_fsync], 120],
+  ['shared_database', files('storage/test_shared_database.py'), [], 400],
   ['database_locks', files('storage/test_database_locks.py'), [], 240],
   ['hanging_store', files('storage/test_hanging_store.py'), [fail_fsync], 180],
   ['shard_commands', files('shards/test_shard_commands.py'), [], 600],

@@ -1,5 +1,6 @@
 #include "node/runtime/jobs/book_keeper.h"
 
+#include "node/base/system/log.h"
 #include "node/core/show/books.h"
 #include "node/store/books.h"
 #include "node/store/engine.h"
@@ -100,6 +101,11 @@ int gs_book_keeper_visit(struct gs_book_keeper *keeper, const struct gs_note_pla
     int error = gs_note_rows_visit(place->store, "", visit_file, &move, problem);
     if (error == 0) {
         error = keeper->books->methods->visit_jobs(keeper->books, visit, context, problem);
+        if (error == GS_EBUSY) {
+            gs_log(GS_LOG_WARNING, "sync_jobs_unread", "%s; the node starts without them", problem->detail);
+            *problem = (struct gs_problem){0};
+            return 0;
+        }
     }
     if (error == 0) {
         move.remove = true;

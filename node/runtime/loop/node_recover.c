@@ -208,8 +208,15 @@ static void count_crash(struct gs_node *node, struct gs_core *core) {
     }
 }
 
-static void report_layout(const struct gs_node *node, struct gs_store *store) {
+static void warn_of_setup(const char *text) {
+    gs_log(GS_LOG_WARNING, "database_setup", "%s", text);
+}
+
+static void report_setup(const struct gs_node *node, struct gs_store *store) {
     const struct gs_store_engine *engine = gs_store_engine_of(node->config.database_url, NULL);
+    if (engine->check_setup != NULL) {
+        engine->check_setup(store, warn_of_setup);
+    }
     if (engine->is_compact != NULL && !engine->is_compact(store) && strcmp(gs_layout_chosen(), "compact") == 0) {
         gs_log(GS_LOG_WARNING, "layout_unchanged",
                GS_LAYOUT_SETTING "=compact applies only to a new database, and this one keeps the plain layout; "
@@ -231,7 +238,7 @@ static int recover(struct gs_node *node, struct gs_store *store, struct gs_store
     if (error != 0) {
         return error;
     }
-    report_layout(node, store);
+    report_setup(node, store);
     struct gs_store_witness witness;
     node->notes.store = store;
     error = gs_node_bind_store(node, store, problem);

@@ -20,17 +20,21 @@ static int read_record(struct gs_history_reader *reader, uint64_t position, gs_c
 
 static int read_records(struct gs_history_reader *reader, gs_cluster *ret_cluster) {
     gs_cluster cluster = {0};
-    uint64_t last = 0;
+    uint64_t last = UINT64_MAX;
     uint64_t indexed = 0;
     uint32_t intact = 0;
     bool is_confirmed = false;
-    int error = reader->methods->extent(reader, &last, &indexed); /* it also reports damage of the index */
-    if (last == 0) {
-        return error != 0 ? error : GS_ENOTFOUND;
-    }
     for (uint64_t position = 1; !is_confirmed && position <= last && position <= GS_DAMAGED_MAX; position++) {
         const gs_cluster previous = cluster;
-        error = read_record(reader, position, &cluster);
+        const int error = read_record(reader, position, &cluster);
+        if (error == GS_ECORRUPT && last == UINT64_MAX) { /* only now, because this waits for a lock on the index */
+            last = 0;
+            const int extent_error =
+                reader->methods->extent(reader, &last, &indexed); /* it also reports the index's damage */
+            if (last == 0) {
+                return extent_error != 0 ? extent_error : GS_ENOTFOUND;
+            }
+        }
         if (error != 0 && error != GS_ECORRUPT) {
             return error;
         }

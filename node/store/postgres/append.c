@@ -99,10 +99,11 @@ static int take_answers(struct gs_postgres *postgres, uint32_t notes) {
 static int insert(struct gs_postgres *postgres, const struct gs_note_list *notes) {
     struct gs_pg_link *link = &postgres->link;
     uint32_t note_count = 0;
-    if (PQenterPipelineMode(link->conn) == 0) {
-        return gs_pg_link_lose(link, "the connection was lost");
+    int error = gs_pg_link_complete(link, "append");
+    if (error != 0 || PQenterPipelineMode(link->conn) == 0) {
+        return error != 0 ? error : gs_pg_link_lose(link, "the connection was lost");
     }
-    int error = gs_pg_send_notes(postgres, notes, &note_count);
+    error = gs_pg_send_notes(postgres, notes, &note_count);
     error = error != 0 ? error : send_commit(postgres);
     if (error == 0) {
         error = take_answers(postgres, note_count);

@@ -11,6 +11,7 @@
 #include <string.h>
 
 enum { GATHER_MS = 50, RETRY_FIRST_MS = 200, RETRY_LAST_MS = 2000 };
+enum { LOCK_MS = 20 }; /* a start waits for this connection */
 
 struct row {
     struct row *next;
@@ -81,11 +82,10 @@ static int connect(struct pg_books *books) {
         return 0;
     }
     int error = gs_pg_link_open(link, books->url, "globalstate books");
-    if (error == 0) {
-        error = gs_pg_session_check(link);
-    }
+    error = error != 0 ? error : gs_pg_session_check(link);
+    error = error != 0 ? error : gs_pg_link_limit_locks(link, LOCK_MS);
     for (size_t i = 0; i < sizeof statements / sizeof statements[0] && error == 0; i++) {
-        error = gs_pg_link_prepare(link, statements[i].name, statements[i].sql);
+        error = gs_pg_link_declare(link, statements[i].name, statements[i].sql);
     }
     if (error != 0) {
         gs_pg_link_close(link);
@@ -129,6 +129,7 @@ static int write_row(struct pg_books *books, const struct row *row) {
     }
     PQclear(result);
     gs_buffer_close(&json);
+    (void)(error == GS_EIO && gs_pg_explain_lock(&books->link));
     bool refused =
         error == GS_EIO && (strncmp(books->link.sqlstate, "21", 2) == 0 ||
                             strncmp(books->link.sqlstate, "22", 2) == 0 || strncmp(books->link.sqlstate, "23", 2) == 0);
@@ -290,11 +291,9 @@ static int visit_jobs(struct gs_books *base, gs_notes_fn visit, void *context, s
     PGresult *rows = NULL;
     pthread_mutex_lock(&books->writing);
     int error = write_all(books);
-    if (error == 0) {
-        error = connect(books);
-    }
-    if (error == 0) {
-        error = gs_pg_link_run(&books->link, "jobs", &none, &rows) == 0 ? 0 : GS_ESTORE;
+    error = error != 0 && !gs_pg_link_is_blocked(&books->link) ? error : connect(books);
+    if (error == 0 && gs_pg_link_run(&books->link, "jobs", &none, &rows) != 0) {
+        error = gs_pg_explain_lock(&books->link) ? GS_EBUSY : GS_ESTORE;
     }
     if (error != 0) {
         gs_problem_set(problem, error, NULL, "sync jobs cannot be read: %s", books->link.trouble);

@@ -57,7 +57,8 @@ int gs_postgres_set_aside(struct gs_store *store, uint64_t now_ms, char ret_wher
     error = error == 0 ? gs_pg_segments_copy(&postgres->link, ret_where) : error;
     postgres->failed = true; /* what follows leaves nothing in memory that fits it */
     error = error == 0 ? forget_after(postgres, 0) : error;
-    error = error == 0 ? gs_pg_link_command(&postgres->link, "DELETE FROM log_base; COMMIT") : error;
+    error = error == 0 ? gs_pg_link_command(&postgres->link, "DELETE FROM log_base; SELECT pass_on_ownership(); COMMIT")
+                       : error;
     postgres->link.wait_ms = 0;
     if (error != 0) {
         gs_pg_link_close(&postgres->link); /* which undoes it, or it is done: the next open sees */

@@ -134,16 +134,12 @@ int gs_postgres_heal(struct gs_store *store, const uint64_t *positions, const st
         return GS_EIO;
     }
     int error = gs_pg_connect(postgres, NULL);
-    if (error == 0) {
+    for (int attempt = 0; gs_pg_step_is_due(&postgres->link, attempt, &error); attempt++) {
         error = gs_pg_link_command(&postgres->link, "BEGIN");
+        error = error != 0 ? error : replace(postgres, positions, records, count);
+        const int ended = gs_pg_link_command(&postgres->link, error == 0 ? "COMMIT" : "ROLLBACK");
+        error = error != 0 ? error : ended;
     }
-    if (error != 0) {
-        return gs_pg_trouble(postgres, error);
-    }
-    error = replace(postgres, positions, records, count);
-    int ended = postgres->link.conn == NULL ? GS_ESTORE
-                                            : gs_pg_link_command(&postgres->link, error == 0 ? "COMMIT" : "ROLLBACK");
-    error = error != 0 ? error : ended;
     if (error == 0) {
         error = reload(postgres);
     }

@@ -32,6 +32,7 @@
 #include "node/store/postgres/load.h"
 #include "node/store/postgres/project.h"
 #include "node/store/postgres/witness.h"
+#include "node/store/postgres/yield.h"
 #include "node/store/store.h"
 
 enum {
@@ -137,7 +138,7 @@ int gs_pg_log_seqs(struct gs_postgres *postgres, struct gs_vector *ret_heads);
  * GS_ESTORE, GS_EWENTBACK, GS_EBUSY (another node has taken over), GS_ECORRUPT, and at the first connection whatever
  * gs_store_open says. */
 int gs_pg_connect(struct gs_postgres *postgres, bool *ret_pending);
-/* Says in the store's `trouble` what the link said. Returns `error`. */
+/* Says in the store's `trouble` what the link said. Returns `error`, or GS_ESTORE if that was a lock timeout. */
 int gs_pg_trouble(struct gs_postgres *postgres, int error);
 /* The same, and also fills in `problem`. Does nothing if `error` is 0. */
 int gs_pg_problem(struct gs_postgres *postgres, int error, struct gs_problem *problem);

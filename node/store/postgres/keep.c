@@ -92,13 +92,18 @@ int gs_pg_send_keep(struct gs_pg_link *link, const struct gs_base *base, const s
     return error == 0 && keep->core.length > 0 ? send_checkpoint(link, keep) : error;
 }
 
-static int begin_pipeline(struct gs_postgres *postgres) {
-    struct gs_pg_link *link = &postgres->link;
-    int error = gs_pg_connect(postgres, NULL);
-    if (error == 0 && PQenterPipelineMode(link->conn) == 0) {
-        error = gs_pg_link_lose(link, "the connection was lost");
+static int send_pieces(struct gs_pg_link *link, const struct gs_keep_state *state, const struct gs_pieces *pieces) {
+    int error = PQenterPipelineMode(link->conn) != 0 ? 0 : gs_pg_link_lose(link, "the connection was lost");
+    for (uint32_t i = 0; error == 0 && i < pieces->count; i++) {
+        struct gs_pg_parameters add = {.count = 0};
+        add_slice(&add, state->type);
+        add_slice(&add, state->id);
+        gs_pg_add_number(&add, state->version);
+        gs_pg_add_bytes(&add, pieces->pieces[i].hash, GS_PIECE_HASH_SIZE);
+        add_slice(&add, pieces->pieces[i].bytes);
+        error = gs_pg_link_send(link, "add_piece", &add);
     }
-    return error;
+    return error != 0 ? error : gs_pg_link_sync(link);
 }
 
 int gs_postgres_add_pieces(struct gs_store *store, const struct gs_keep_state *state, const struct gs_pieces *pieces) {
@@ -107,17 +112,10 @@ int gs_postgres_add_pieces(struct gs_store *store, const struct gs_keep_state *s
         return GS_EIO;
     }
     postgres->pieces = GS_PG_PIECES_POSSIBLE;
-    int error = begin_pipeline(postgres);
-    for (uint32_t i = 0; error == 0 && i < pieces->count; i++) {
-        struct gs_pg_parameters add = {.count = 0};
-        add_slice(&add, state->type);
-        add_slice(&add, state->id);
-        gs_pg_add_number(&add, state->version);
-        gs_pg_add_bytes(&add, pieces->pieces[i].hash, GS_PIECE_HASH_SIZE);
-        add_slice(&add, pieces->pieces[i].bytes);
-        error = gs_pg_link_send(&postgres->link, "add_piece", &add);
+    int error = gs_pg_connect(postgres, NULL);
+    for (int attempt = 0; gs_pg_step_is_due(&postgres->link, attempt, &error); attempt++) {
+        error = send_pieces(&postgres->link, state, pieces);
     }
-    error = error != 0 ? error : gs_pg_link_sync(&postgres->link);
     return error != 0 ? gs_pg_trouble(postgres, GS_ESTORE) : 0;
 }
 
@@ -130,7 +128,7 @@ int gs_postgres_sweep_pieces(struct gs_store *store, bool *ret_more) {
     }
     if (postgres->pieces == GS_PG_PIECES_UNKNOWN) {
         PGresult *found = NULL;
-        if (gs_pg_link_query(&postgres->link, "SELECT 1 FROM state_piece_uses LIMIT 1", &found) != 0) {
+        if (gs_pg_run_step(&postgres->link, "any_piece", &most, &found) != 0) {
             return gs_pg_trouble(postgres, GS_ESTORE);
         }
         postgres->pieces = PQntuples(found) > 0 ? GS_PG_PIECES_POSSIBLE : GS_PG_PIECES_NONE;
@@ -141,7 +139,7 @@ int gs_postgres_sweep_pieces(struct gs_store *store, bool *ret_more) {
         return 0;
     }
     gs_pg_add_number(&most, GS_PIECES_AT_ONCE);
-    if (gs_pg_link_run(&postgres->link, "sweep_pieces", &most, &swept) != 0) {
+    if (gs_pg_run_step(&postgres->link, "sweep_pieces", &most, &swept) != 0) {
         return gs_pg_trouble(postgres, GS_ESTORE);
     }
     *ret_more = PQntuples(swept) == GS_PIECES_AT_ONCE;
@@ -159,13 +157,11 @@ int gs_postgres_keep(struct gs_store *store, const struct gs_keep *keep) {
         return GS_ESTORE; /* the commit that it goes with has failed */
     }
     int error = gs_pg_connect(postgres, NULL);
-    if (error == 0) {
+    for (int attempt = 0; gs_pg_step_is_due(link, attempt, &error); attempt++) {
         postgres->attempted = identify(keep);
         error = gs_pg_send_keep(link, &store->log_base, keep);
         GS_FAILPOINT("keep.commit");
-    }
-    if (error == 0) {
-        error = gs_pg_link_sync(link);
+        error = error != 0 ? error : gs_pg_link_sync(link);
     }
     if (error == 0 && keep->core.length > 0) {
         postgres->checkpoint = postgres->attempted;
@@ -378,7 +374,9 @@ int gs_pg_each_row(struct gs_pg_link *link, const char *name, int (*row)(void *c
 static int walk(struct gs_postgres *postgres, const char *name, struct visit *visit,
                 int (*row)(void *context, const PGresult *row), uint64_t *ret_count) {
     int error = gs_pg_connect(postgres, NULL);
-    return error == 0 ? gs_pg_each_row(&postgres->link, name, row, visit, ret_count) : error;
+    postgres->link.sqlstate[0] = '\0';
+    error = error != 0 ? error : gs_pg_each_row(&postgres->link, name, row, visit, ret_count);
+    return error == GS_EIO ? gs_pg_trouble(postgres, error) : error;
 }
 
 int gs_postgres_visit_kept(struct gs_store *store, const struct gs_kept_visitor *visitor, struct gs_problem *problem) {
@@ -459,9 +457,14 @@ int gs_postgres_read_census(struct gs_store *store, struct gs_shard scope, uint6
     struct gs_postgres *postgres = gs_postgres_of(store);
     struct census census = {.scope = scope};
     uint64_t count = 0;
-    if (gs_pg_connect(postgres, NULL) != 0 ||
-        gs_pg_each_row(&postgres->link, "census", add_to_census, &census, &count) != 0) {
-        return gs_pg_trouble(postgres, GS_ESTORE);
+    int error = gs_pg_connect(postgres, NULL);
+    for (int attempt = 0; gs_pg_step_is_due(&postgres->link, attempt, &error); attempt++) {
+        error = gs_pg_link_command(&postgres->link, "SELECT FROM aggregates, projection LIMIT 0");
+    }
+    error = error != 0 ? error : gs_pg_each_row(&postgres->link, "census", add_to_census, &census, &count);
+    if (error != 0) { /* while the index is locked, it counts as empty, and the caller reads the log instead */
+        *ret_position = *ret_sum = 0;
+        return error == GS_EIO && gs_pg_link_is_blocked(&postgres->link) ? 0 : gs_pg_trouble(postgres, GS_ESTORE);
     }
     *ret_position = census.position;
     *ret_sum = census.sum;

@@ -1,6 +1,7 @@
 #include "node/store/postgres/layout.h"
 
 #include "node/store/migration.h"
+#include "node/store/postgres/impl.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -31,6 +32,7 @@ int gs_pg_prepare(struct gs_pg_link *link, unsigned role) {
     const struct gs_pg_statement *const lists[] = {gs_pg_plain_statements, gs_pg_compact_log_statements,
                                                    gs_pg_compact_event_statements};
     int error = gs_pg_layout_read(link);
+    error = error != 0 ? error : gs_pg_link_limit_locks(link, GS_PG_NO_WAIT_MS);
     const size_t count = link->is_compact ? sizeof lists / sizeof lists[0] : 1;
     for (size_t i = 0; i < count; i++) {
         for (const struct gs_pg_statement *each = lists[i]; error == 0 && each->name != NULL; each++) {
@@ -38,10 +40,10 @@ int gs_pg_prepare(struct gs_pg_link *link, unsigned role) {
             for (size_t later = i + 1; is_used && later < count; later++) {
                 is_used = !has_statement(lists[later], each->name);
             }
-            error = is_used ? gs_pg_link_prepare(link, each->name, each->sql) : 0;
+            error = is_used ? gs_pg_link_declare(link, each->name, each->sql) : 0;
         }
     }
-    return error;
+    return error != 0 ? error : gs_pg_link_limit_locks(link, GS_PG_LOCK_MS);
 }
 
 /* The node's role has created the log, or at least the function in a later migration. */

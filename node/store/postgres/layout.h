@@ -21,7 +21,8 @@ extern const struct gs_pg_statement gs_pg_compact_event_statements[];
 /* Sets `link->is_compact`. A schema of an earlier release is plain. Errors as gs_pg_link_command. */
 int gs_pg_layout_read(struct gs_pg_link *link);
 
-/* Reads the layout, and prepares its statements for `role`. Errors as gs_pg_link_command. */
+/* Reads the layout, and declares its statements for `role`, without waiting for a lock. Leaves the default lock
+ * timeout. Errors as gs_pg_link_command. */
 int gs_pg_prepare(struct gs_pg_link *link, unsigned role);
 
 /* GS_EINVAL if the owner of the tables would have no access to new ones. Other errors as gs_pg_link_command. */

@@ -49,6 +49,7 @@ void gs_pg_link_close(struct gs_pg_link *link) {
     gs_pg_log_forget(link);
     link->conn = NULL;
     link->unreplicated = false;
+    link->deferred_count = 0;
 }
 
 /* When an answer that is waited for from now on is late. */
@@ -469,6 +470,45 @@ int gs_pg_link_prepare(struct gs_pg_link *link, const char *name, const char *sq
                                                               : gs_pg_link_lose(link, "the connection was lost");
 }
 
+int gs_pg_link_limit_locks(struct gs_pg_link *link, int ms) {
+    char sql[40];
+    (void)snprintf(sql, sizeof sql, "SET lock_timeout = %d", ms);
+    return gs_pg_link_command(link, sql);
+}
+
+bool gs_pg_link_is_blocked(const struct gs_pg_link *link) {
+    return strcmp(link->sqlstate, "55P03") == 0 || strcmp(link->sqlstate, "40P01") == 0;
+}
+
+int gs_pg_link_declare(struct gs_pg_link *link, const char *name, const char *sql) {
+    const int error = gs_pg_link_prepare(link, name, sql);
+    if (error != GS_EIO || !gs_pg_link_is_blocked(link) || link->deferred_count == GS_PG_DEFERRED_MAX) {
+        return error;
+    }
+    link->deferred[link->deferred_count].name = name;
+    link->deferred[link->deferred_count++].sql = sql;
+    link->sqlstate[0] = link->trouble[0] = '\0';
+    return 0;
+}
+
+/* Returns `deferred_count` unless the statement is deferred. */
+static uint32_t find_deferred(const struct gs_pg_link *link, const char *name) {
+    uint32_t at = 0;
+    while (at < link->deferred_count && strcmp(link->deferred[at].name, name) != 0) {
+        at++;
+    }
+    return at;
+}
+
+int gs_pg_link_complete(struct gs_pg_link *link, const char *name) {
+    const uint32_t at = find_deferred(link, name);
+    const int error = at < link->deferred_count ? gs_pg_link_prepare(link, name, link->deferred[at].sql) : 0;
+    if (error == 0 && at < link->deferred_count) {
+        link->deferred[at] = link->deferred[--link->deferred_count];
+    }
+    return error;
+}
+
 static void add(struct gs_pg_parameters *parameters, const void *bytes, size_t length) {
     parameters->values[parameters->count] = bytes;
     parameters->lengths[parameters->count] = (int)length;
@@ -493,8 +533,16 @@ int gs_pg_link_send(struct gs_pg_link *link, const char *name, const struct gs_p
     if (link->conn == NULL) {
         return GS_ESTORE;
     }
-    int sent =
-        PQsendQueryPrepared(link->conn, name, parameters->count, parameters->values, parameters->lengths, binary, 1);
+    const int error = PQpipelineStatus(link->conn) == PQ_PIPELINE_OFF ? gs_pg_link_complete(link, name) : 0;
+    if (error != 0) {
+        return error;
+    }
+    const uint32_t at = find_deferred(link, name);
+    const int sent = at < link->deferred_count
+                         ? PQsendQueryParams(link->conn, link->deferred[at].sql, parameters->count, NULL,
+                                             parameters->values, parameters->lengths, binary, 1)
+                         : PQsendQueryPrepared(link->conn, name, parameters->count, parameters->values,
+                                               parameters->lengths, binary, 1);
     return sent != 0 ? 0 : gs_pg_link_lose(link, "the connection was lost");
 }
 

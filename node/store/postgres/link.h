@@ -16,7 +16,9 @@
 enum {
     GS_PG_CONNECT_MS = 5000, /* for each address of each host of a URL */
     GS_PG_ANSWER_MS = 30000, /* a server that is silent for longer is lost, unless the link says otherwise */
+    GS_PG_NO_WAIT_MS = 1,    /* the shortest lock timeout */
     GS_PG_ADDRESSES_MAX = 16,
+    GS_PG_DEFERRED_MAX = 96,
     GS_PG_NAME_MAX = 64, /* of a session, with the terminator */
     GS_PG_TROUBLE_MAX = 200,
     GS_PG_SQLSTATE_SIZE = 6
@@ -41,6 +43,10 @@ struct gs_pg_link {
     /* A request may be waiting for this link, so a wait loses the connection during an outage (node/store/outage.h). */
     bool fails_fast;
     uint64_t retry_at_ms; /* until then, connecting fails at once if that outage continues */
+    struct {
+        const char *name, *sql;
+    } deferred[GS_PG_DEFERRED_MAX]; /* see gs_pg_link_declare */
+    uint32_t deferred_count;
 };
 
 /* Connects to what `url` names (several hosts are tried in turn); `name` tells administrators who it is. Unless the URL
@@ -86,7 +92,17 @@ void gs_pg_add_number(struct gs_pg_parameters *parameters, uint64_t number);
 void gs_pg_add_bytes(struct gs_pg_parameters *parameters, const void *bytes, size_t length);
 
 int gs_pg_link_prepare(struct gs_pg_link *link, const char *name, const char *sql);
-/* Sends a prepared statement; results are binary. In pipeline mode nothing waits. 0 or GS_ESTORE. */
+/* The same, but if a lock is in the way, the statement is deferred: its first use outside of a pipeline prepares it,
+ * and a pipeline sends its text. Both strings are borrowed until the link is closed. */
+int gs_pg_link_declare(struct gs_pg_link *link, const char *name, const char *sql);
+/* Prepares the statement now if it is deferred. Errors as gs_pg_link_command. */
+int gs_pg_link_complete(struct gs_pg_link *link, const char *name);
+/* Sets the session's lock timeout. Errors as gs_pg_link_command. */
+int gs_pg_link_limit_locks(struct gs_pg_link *link, int ms);
+/* Whether the last error was a lock timeout or a deadlock. */
+bool gs_pg_link_is_blocked(const struct gs_pg_link *link);
+/* Sends a prepared statement; results are binary. In pipeline mode nothing waits. 0, GS_ESTORE, or outside of
+ * that mode the error of gs_pg_link_complete. */
 int gs_pg_link_send(struct gs_pg_link *link, const char *name, const struct gs_pg_parameters *parameters);
 /* Sends it and waits for all its rows. Errors as gs_pg_link_command. */
 int gs_pg_link_run(struct gs_pg_link *link, const char *name, const struct gs_pg_parameters *parameters,

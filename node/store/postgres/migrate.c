@@ -120,22 +120,9 @@ static int run_migration(struct gs_pg_link *link, const struct gs_migration *mig
 /* GS_EBUSY if a long transaction that a takeover would not terminate has locked one of the tables. The server hides the
  * age of another role's transactions. Autovacuum, which has no role, yields to a migration. */
 static int find_blocker(struct gs_pg_link *link) {
-    static const char sql[] =
-        "SELECT pid, application_name FROM pg_locks JOIN pg_stat_activity USING (pid) JOIN pg_class c ON c.oid = "
-        "relation "
-        "WHERE granted AND datname = current_database() AND relnamespace = to_regnamespace('global_state') "
-        "AND usesysid IS NOT NULL AND application_name NOT LIKE 'globalstate %" GS_PG_FENCE_MARK "%' "
-        "AND coalesce(xact_start < now() - interval '1 s', true) ORDER BY xact_start LIMIT 1";
-    PGresult *result = NULL;
-    int error = gs_pg_link_query(link, sql, &result);
-    if (error == 0 && PQntuples(result) == 1) {
-        (void)snprintf(link->trouble, sizeof link->trouble,
-                       "the migration of the schema must wait for the locks of session %s (application \"%s\")",
-                       PQgetvalue(result, 0, 0), PQgetvalue(result, 0, 1));
-        error = GS_EBUSY;
-    }
-    PQclear(result);
-    return error;
+    return gs_pg_find_blocker(link, "the migration of the schema",
+                              "granted AND application_name NOT LIKE 'globalstate %" GS_PG_FENCE_MARK "%' "
+                              "AND coalesce(xact_start < now() - interval '1 s', true)");
 }
 
 int gs_pg_migration_check(struct gs_pg_link *link) {
@@ -158,10 +145,9 @@ static int run_pending(struct gs_pg_link *link, size_t version) {
     if (error == 0 && version == 0 && strcmp(gs_layout_chosen(), "compact") == 0) {
         error = gs_pg_layout_make_compact(link);
     }
-    error = error != 0 ? error : gs_pg_link_command(link, "COMMIT");
+    error = error != 0 ? error : gs_pg_link_command(link, "SELECT pass_on_ownership(); COMMIT");
     link->wait_ms = 0;
-    const bool is_blocked = /* a lock timeout or a deadlock */
-        error == GS_EIO && (strcmp(link->sqlstate, "55P03") == 0 || strcmp(link->sqlstate, "40P01") == 0);
+    const bool is_blocked = error == GS_EIO && gs_pg_link_is_blocked(link);
     if (is_blocked && gs_pg_link_command(link, "ROLLBACK") == 0) {
         (void)find_blocker(link); /* only for the message */
     }

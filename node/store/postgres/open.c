@@ -20,7 +20,7 @@ struct gs_postgres *gs_postgres_of(struct gs_store *store) {
 int gs_pg_trouble(struct gs_postgres *postgres, int error) {
     (void)snprintf(postgres->base.trouble, sizeof postgres->base.trouble, "%s",
                    postgres->link.trouble[0] != '\0' ? postgres->link.trouble : gs_error_message(error));
-    return error;
+    return error == GS_EIO && !postgres->failed && gs_pg_link_is_blocked(&postgres->link) ? GS_ESTORE : error;
 }
 
 int gs_pg_problem(struct gs_postgres *postgres, int error, struct gs_problem *problem) {
@@ -131,6 +131,10 @@ int gs_pg_connect(struct gs_postgres *postgres, bool *ret_pending) {
         error = prepare_writer(postgres, &pending);
     }
     if (error != 0) {
+        if (error == GS_EIO && gs_pg_link_is_blocked(&postgres->link)) {
+            (void)gs_pg_explain_lock(&postgres->link);
+            error = GS_ESTORE;
+        }
         gs_pg_link_close(&postgres->link);
         postgres->final_error = error == GS_EWENTBACK || error == GS_EBUSY ? error : 0;
         /* A server that is not (yet) as it has to be, after one that was: the next attempt may find a better one. */

@@ -79,7 +79,7 @@ static int add_month(struct gs_pg_projector *projector, int month) {
                    "ALTER TABLE %s ATTACH PARTITION event_store_%04d_%02d "
                    "FOR VALUES FROM ('%04d-%02d-01') TO ('%04d-%02d-01'); "
                    "PERFORM set_event_identity(p), stop_sampling(p) FROM to_regclass('event_store_%04d_%02d') AS p; "
-                   "END IF; END $$",
+                   "PERFORM pass_on_ownership(); END IF; END $$",
                    month / 12, month % 12 + 1, month / 12, month % 12 + 1, table, table, month / 12, month % 12 + 1,
                    month / 12, month % 12 + 1, (month + 1) / 12, (month + 1) % 12 + 1, month / 12, month % 12 + 1);
     return gs_pg_link_command(&projector->link, sql);

@@ -15,6 +15,7 @@
 
 enum { KNOWN_AGGREGATES_MAX = 65536 }; /* before a slice */
 enum { SAMPLES_EVERY_MS = 60000 };
+enum { LOCK_MS = 2000 }; /* a node that stops waits for a slice */
 
 int gs_pg_projector_connect(struct gs_pg_projector *projector, const char *url) {
     struct gs_pg_link *link = &projector->link;
@@ -31,8 +32,9 @@ int gs_pg_projector_connect(struct gs_pg_projector *projector, const char *url) 
                                          "SET enable_seqscan = off; SET jit = off");
     }
     error = error != 0 ? error : gs_pg_prepare(link, GS_PG_PROJECTOR);
+    error = error != 0 ? error : gs_pg_link_limit_locks(link, LOCK_MS);
     if (error != 0) {
-        gs_pg_link_close(link); /* after a lock timeout, the session would lack its statements for good */
+        gs_pg_link_close(link); /* the session would lack its statements for good */
     }
     return error;
 }
@@ -391,7 +393,7 @@ static int tidy(struct gs_pg_projector *projector, bool *ret_more) {
         return 0;
     }
     const int error = format->tidy(projector, &more);
-    if (more) {
+    if (more || error != 0) {
         projector->needs_tidying = *ret_more = true;
     }
     return error;
@@ -441,6 +443,7 @@ int gs_pg_project(struct gs_pg_projector *projector, const char *url, struct gs_
             memcpy(trouble, projector->link.trouble, sizeof trouble);
             (void)gs_pg_link_command(&projector->link, "ROLLBACK"); /* the error that counts is the first */
             memcpy(projector->link.trouble, trouble, sizeof trouble);
+            (void)(error == GS_EIO && gs_pg_explain_lock(&projector->link));
         }
     }
     return error == GS_EIO || error == GS_EINVAL ? GS_ESTORE : error;

@@ -13,7 +13,7 @@ static int run(struct gs_store *store, const char *name, const struct gs_pg_para
     if (postgres->failed) {
         return GS_EIO;
     }
-    if (gs_pg_connect(postgres, NULL) != 0 || gs_pg_link_run(&postgres->link, name, parameters, &result) != 0) {
+    if (gs_pg_connect(postgres, NULL) != 0 || gs_pg_run_step(&postgres->link, name, parameters, &result) != 0) {
         return gs_pg_trouble(postgres, GS_ESTORE);
     }
     if (ret_result != NULL) {

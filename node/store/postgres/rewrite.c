@@ -138,17 +138,12 @@ static int end(struct gs_pg_link *link, int error) {
     return error != 0 ? error : ended;
 }
 
-int gs_postgres_rewrite_list(struct gs_store *store, struct gs_slice rewrites) {
-    struct gs_postgres *postgres = gs_postgres_of(store);
+static int rewrite_all(struct gs_postgres *postgres, struct gs_slice rewrites) {
     struct rewriting rewriting = {.record_count = 0};
     struct gs_reader reader;
-    if (postgres->failed) {
-        return GS_EIO;
-    }
     gs_reader_init(&reader, rewrites.bytes, rewrites.length);
     reader.nodes_left = UINT32_MAX;
-    int error = gs_pg_connect(postgres, NULL);
-    error = error != 0 ? error : begin(postgres);
+    int error = begin(postgres);
     while (error == 0 && reader.at < reader.end) {
         const uint64_t position = gs_read_uint(&reader);
         const struct gs_slice record = gs_read_bin(&reader, SIZE_MAX);
@@ -160,6 +155,18 @@ int gs_postgres_rewrite_list(struct gs_store *store, struct gs_slice rewrites) {
     gs_segment_close(&rewriting.records);
     for (int i = 0; i < COLUMNS; i++) {
         gs_buffer_close(&rewriting.elements[i]);
+    }
+    return error;
+}
+
+int gs_postgres_rewrite_list(struct gs_store *store, struct gs_slice rewrites) {
+    struct gs_postgres *postgres = gs_postgres_of(store);
+    if (postgres->failed) {
+        return GS_EIO;
+    }
+    int error = gs_pg_connect(postgres, NULL);
+    for (int attempt = 0; gs_pg_step_is_due(&postgres->link, attempt, &error); attempt++) {
+        error = rewrite_all(postgres, rewrites);
     }
     return error == GS_ESTORE || error == GS_EIO ? gs_pg_trouble(postgres, GS_ESTORE) : error;
 }

@@ -46,14 +46,18 @@ static int check_settings(struct gs_pg_link *link, const PGresult *settings) {
 /* Pins what was checked against a later reload of the server's configuration, and bounds how long a session of a node
  * that has vanished keeps its lock: keepalives notice it when it is idle, the user timeout when it was sending. Whoever
  * waits for a lock gives up before this side does, and stays connected. Every statement names its table by the search
- * path, and a transaction that has waited for a lock must see what its holder has committed. */
+ * path, and a transaction that has waited for a lock must see what its holder has committed. The remaining
+ * settings change the meaning of SQL text, or would hide the warning of an unreplicated commit. */
 static int pin_settings(struct gs_pg_link *link, const char *synchronous_commit) {
-    char sql[600];
+    char sql[900];
     (void)snprintf(sql, sizeof sql,
                    "SET synchronous_commit = '%s'; SET search_path = global_state, pg_catalog; SET timezone = 'UTC'; "
                    "SET statement_timeout = 0; SET idle_in_transaction_session_timeout = 0; SET lock_timeout = %d; "
                    "SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3; "
-                   "SET tcp_user_timeout = 20000; SET default_transaction_isolation = 'read committed'",
+                   "SET tcp_user_timeout = 20000; SET default_transaction_isolation = 'read committed'; "
+                   "SET standard_conforming_strings = on; SET quote_all_identifiers = off; SET array_nulls = on; "
+                   "SET transform_null_equals = off; SET datestyle = 'ISO, MDY'; SET intervalstyle = postgres; "
+                   "SET bytea_output = hex; SET exit_on_error = off; SET client_min_messages = warning",
                    synchronous_commit, GS_PG_LOCK_MS);
     int error = gs_pg_link_command(link, sql);
     /* Since PostgreSQL 14, and not on every system: a statement ends when nobody is there any more to hear of it. */

@@ -10,7 +10,7 @@ static int run(struct gs_store *store, const char *name, const struct gs_pg_para
     if (postgres->failed || postgres->link.conn == NULL) {
         return GS_ESTORE;
     }
-    return gs_pg_link_run(&postgres->link, name, parameters, ret_rows) == 0 ? 0 : gs_pg_trouble(postgres, GS_ESTORE);
+    return gs_pg_run_step(&postgres->link, name, parameters, ret_rows) == 0 ? 0 : gs_pg_trouble(postgres, GS_ESTORE);
 }
 
 static struct gs_slice text_at(const PGresult *rows, int row, int column) {

@@ -153,6 +153,7 @@ const struct gs_pg_statement gs_pg_plain_statements[] = {
      "ON CONFLICT DO NOTHING) INSERT INTO state_pieces VALUES ($4::bytea, $5::bytea) ON CONFLICT (hash) "
      "DO UPDATE SET bytes = excluded.bytes WHERE state_pieces.bytes <> excluded.bytes",
      GS_PG_WRITER},
+    {"any_piece", "SELECT FROM state_piece_uses LIMIT 1", GS_PG_WRITER},
     {"sweep_pieces",
      "DELETE FROM state_piece_uses WHERE ctid = ANY (ARRAY (SELECT ctid FROM state_piece_uses WHERE NOT held "
      "LIMIT $1::bigint)) RETURNING set_config('synchronous_commit', 'off', true)",

@@ -196,15 +196,18 @@ static int take_step(struct step *step, const struct gs_truncation *truncation, 
 int gs_postgres_truncate(struct gs_store *store, const struct gs_truncation *truncation,
                          struct gs_truncated *ret_truncated) {
     struct gs_postgres *postgres = gs_postgres_of(store);
-    struct step step = {.postgres = postgres};
     struct gs_base base = {0};
     int error = postgres->failed ? GS_EIO : gs_pg_connect(postgres, NULL);
-    error = error == 0 ? take_step(&step, truncation, &base, ret_truncated) : error;
-    gs_buffer_close(&step.types);
-    gs_buffer_close(&step.ids);
-    gs_buffer_close(&step.needs);
-    gs_buffer_close(&step.drops);
-    gs_segment_close(&step.removals);
+    for (int attempt = 0; gs_pg_step_is_due(&postgres->link, attempt, &error); attempt++) {
+        struct step step = {.postgres = postgres};
+        gs_base_close(&base);
+        error = take_step(&step, truncation, &base, ret_truncated);
+        gs_buffer_close(&step.types);
+        gs_buffer_close(&step.ids);
+        gs_buffer_close(&step.needs);
+        gs_buffer_close(&step.drops);
+        gs_segment_close(&step.removals);
+    }
     if (error != 0) {
         gs_base_close(&base);
         return gs_pg_trouble(postgres, error == GS_EIO ? GS_ESTORE : error);

@@ -21,8 +21,9 @@ enum {
 struct gs_project_thread {
     struct gs_background job;
     struct gs_store *store;
-    atomic_bool grown;    /* since the last slice began */
-    atomic_bool busy;     /* also during a slice, whose size is not known yet */
+    atomic_bool grown; /* since the last slice began */
+    atomic_bool busy;  /* also during a slice, whose size is not known yet */
+    atomic_bool is_failing;
     uint64_t segments_ms; /* when segments are due next, or GS_BACKGROUND_NEVER */
     bool has_written;     /* the last attempt has found a segment to write */
 };
@@ -65,6 +66,7 @@ static void step(void *context) {
     thread->grown = false;
     const int error = project(thread->store, &more);
     const uint64_t projected = thread->store->projected;
+    thread->is_failing = error != 0;
     thread->busy = projected >= before + BUSY_RECORDS;
     if (thread->job.is_stopping) {
         thread->grown = false; /* this was the last slice */
@@ -111,6 +113,10 @@ void gs_project_thread_wake(struct gs_project_thread *thread) {
 
 void gs_project_thread_hurry(struct gs_project_thread *thread) {
     gs_background_hurry(&thread->job);
+}
+
+bool gs_project_thread_is_failing(const struct gs_project_thread *thread) {
+    return thread->is_failing;
 }
 
 void gs_project_thread_stop(struct gs_project_thread *thread) {

@@ -14,6 +14,8 @@ int gs_project_thread_start(struct gs_store *store, struct gs_project_thread **r
 void gs_project_thread_wake(struct gs_project_thread *thread);
 /* Somebody waits: at once, please. */
 void gs_project_thread_hurry(struct gs_project_thread *thread);
+/* Whether the last slice has failed. */
+bool gs_project_thread_is_failing(const struct gs_project_thread *thread);
 
 /* Ends after the slice under way, and frees it. NULL is allowed. */
 void gs_project_thread_stop(struct gs_project_thread *thread);

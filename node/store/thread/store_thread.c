@@ -201,9 +201,11 @@ static uint64_t records_behind(const struct gs_store *store) {
     return stored > projected ? stored - projected : 0;
 }
 
-/* A projection that cannot keep up gets time to: its lag is bounded by what one append adds in that time. */
+/* A projection that cannot keep up gets time to: its lag is bounded by what one append adds in that time. Time
+ * does not help one that fails, for example because of a lock. */
 static void give_way(struct gs_store_thread *thread) {
-    if (thread->projector != NULL && records_behind(thread->store) > APART_RECORDS_MAX) {
+    if (thread->projector != NULL && records_behind(thread->store) > APART_RECORDS_MAX &&
+        !gs_project_thread_is_failing(thread->projector)) {
         gs_project_thread_hurry(thread->projector);
         uv_sleep(APART_YIELD_MS);
     }

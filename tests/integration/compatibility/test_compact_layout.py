@@ -165,6 +165,9 @@ class OneRegion(Case):
         self.node.start()
         self.assert_rejected(self.compact(self.node), 2, "--yes")
         self.assert_rejected(self.compact(self.node, "--yes"), 1, "in use by")
+        self.node.stop()
+        with self.server.transaction("LOCK event_store IN ACCESS SHARE MODE", US) as pid:
+            self.assert_rejected(self.compact(self.node, "--yes"), 1, f"the locks of session {pid} ")
         self.assertEqual(self.sql("SELECT layout()"), [["plain"]])
 
     def test_a_standby_takes_over_after_the_conversion(self):

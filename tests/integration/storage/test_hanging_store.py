@@ -32,6 +32,15 @@ def problems(node):
     return [problem["code"] for problem in node.call("GET", "/health").json["problems"]]
 
 
+def slow_states(server):
+    """A transaction during which reads of the stored states hang. The node would not wait for a lock on their table."""
+    server.query("""SET search_path = global_state; ALTER TABLE aggregate_states RENAME TO stored_states;
+        CREATE TABLE gate (); CREATE FUNCTION is_open() RETURNS boolean LANGUAGE plpgsql SET lock_timeout = 0 AS
+        'BEGIN PERFORM FROM gate; RETURN true; END';
+        CREATE VIEW aggregate_states AS SELECT * FROM stored_states WHERE (SELECT is_open())""")
+    return server.transaction("LOCK gate")
+
+
 @contextlib.contextmanager
 def frozen(server):
     """Stops the server's main process and its children."""
@@ -112,7 +121,7 @@ class HangingStore(unittest.TestCase):
         server = self.enterContext(Postgres())
         node = self.enterContext(Cluster(PROGRAM, regions=(REGION,), DATABASE_URL=server.url()))[REGION]
         waiting = "SELECT 1 FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE 'SELECT type, id, v%'"
-        with server.transaction("LOCK aggregate_states"):
+        with slow_states(server):
             wait_for_progress("the sweep", lambda: server.query(waiting), every=0.5)
             with frozen(server):
                 self.wait_reported(node)
@@ -127,7 +136,7 @@ class HangingStore(unittest.TestCase):
         node = self.enterContext(cluster)[REGION]
         waiting = "SELECT pid FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE 'SELECT type, id, v%'"
         with contextlib.ExitStack() as hanging:
-            with server.transaction("LOCK aggregate_states"):
+            with slow_states(server):
                 session = int(wait_for_progress("the sweep", lambda: server.query(waiting), every=0.5)[0][0])
                 os.kill(session, signal.SIGSTOP)
                 hanging.callback(os.kill, session, signal.SIGCONT)

@@ -31,9 +31,11 @@ static int replace_tables(struct gs_postgres *postgres) {
     link->wait_ms = -1; /* dropping large files can take long */
     int error = gs_pg_link_command(link, "BEGIN");
     error = error != 0 ? error : gs_pg_layout_make_compact(link);
-    error = error != 0 ? error : gs_pg_link_command(link, "COMMIT");
+    error = error != 0 ? error : gs_pg_link_command(link, "SELECT pass_on_ownership(); COMMIT");
     link->wait_ms = 0;
-    gs_pg_link_close(link); /* its prepared statements are those of the plain layout */
+    if (error == 0) {
+        gs_pg_link_close(link); /* its prepared statements are those of the plain layout */
+    }
     return error != 0 ? error : gs_pg_connect(postgres, NULL);
 }
 
@@ -103,6 +105,9 @@ int gs_postgres_compact(const char *url, const struct gs_copy_progress *progress
     }
     const bool has_begun = error == 0;
     error = error != 0 ? error : fill_tables(postgres, progress);
+    if (error != 0 && gs_pg_link_is_blocked(&postgres->link) && gs_pg_link_command(&postgres->link, "ROLLBACK") == 0) {
+        (void)gs_pg_find_blocker(&postgres->link, "the conversion", "granted");
+    }
     if (error != 0) {
         (void)gs_pg_trouble(postgres, error);
         gs_problem_set(problem, error, NULL, "PostgreSQL: %s%s", store->trouble,

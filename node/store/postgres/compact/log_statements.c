@@ -85,7 +85,7 @@ const struct gs_pg_statement gs_pg_compact_log_statements[] = {
      */
     {"begin_segment",
      "SELECT set_config('lock_timeout', '500', true), set_config('synchronous_commit', 'off', true), "
-     "lock_segments($1::bigint)",
+     "lock_segments($1::bigint), set_config('lock_timeout', '50', true)",
      GS_PG_PROJECTOR},
     {"check_unchanged", "SELECT check_unchanged($1, $2, $3)", GS_PG_PROJECTOR},
     /* Deletes the rows from $1 to $2, except for the damaged ones in $3, and the newest of the log and of each origin.

@@ -1,0 +1,56 @@
+/* Finds what does not prevent a start, but would fail later, or lose writes in a rare failure. */
+#include "node/store/engines.h"
+#include "node/store/postgres/impl.h"
+
+/* Each row is a warning. A relation is the node's own if it has the log's owner, or is part of the events or the audit
+ * log. The query reads only the catalog, so no lock delays it. */
+static const char findings[] =
+    "WITH relations AS (SELECT oid, oid::regclass AS name, relkind, relpersistence, relowner::regrole AS owner, "
+    "log_owner, relkind <> 'S' AND (relowner = log_owner OR relname ~ "
+    "'^(event_(store|rows|data)|audit_(log|entries))[0-9_]*$') AS is_own FROM pg_class, (SELECT relowner::regrole FROM "
+    "pg_class WHERE oid = 'delta_log'::regclass) AS log (log_owner) WHERE relnamespace = 'global_state'::regnamespace "
+    "AND relkind IN ('r', 'p', 'S')) "
+
+    "SELECT format('the role %I lacks the rights of %s, the owner of %s, so new partitions, upgrades or backups will "
+    "fail; run %s', current_user, owner, min(name::text), CASE owner WHEN log_owner THEN format('GRANT %s TO %I', "
+    "owner, current_user) ELSE format('ALTER TABLE ... OWNER TO %s for each such table', log_owner) END) FROM "
+    "relations WHERE is_own AND NOT pg_has_role(owner, 'USAGE') GROUP BY owner, log_owner "
+
+    "UNION ALL SELECT format('the role %1$I cannot create tables, so new partitions and upgrades will fail; run GRANT "
+    "CREATE ON SCHEMA global_state TO %1$I', current_user) WHERE NOT has_schema_privilege('global_state', 'CREATE') "
+
+    "UNION ALL SELECT format('the role %1$I lacks %2$s on %3$s, so %4$s will fail; run GRANT %2$s ON ALL %5$s IN "
+    "SCHEMA global_state TO %1$I', current_user, privilege, min(name::text), CASE privilege WHEN 'SELECT' THEN "
+    "'backups' ELSE 'writes or background jobs' END, kind) FROM relations, "
+    "unnest('{SELECT,INSERT,UPDATE,DELETE,TRUNCATE}'::text[]) AS privilege, LATERAL (SELECT CASE relkind WHEN 'S' THEN "
+    "'SEQUENCES' ELSE 'TABLES' END) AS kinds (kind) WHERE (privilege = 'SELECT' OR is_own AND NOT name::text ~ "
+    "'[0-9]$') AND NOT has_table_privilege(oid, privilege) GROUP BY privilege, kind "
+
+    "UNION ALL SELECT format('row security on %s applies to the role %I, so backups will fail; give the role "
+    "BYPASSRLS', min(name::text), current_user) FROM relations WHERE row_security_active(oid) HAVING count(*) > 0 "
+
+    "UNION ALL SELECT format('a crash of the server empties the unlogged table %1$s; run ALTER TABLE global_state.%1$s "
+    "SET LOGGED', name) FROM relations WHERE is_own AND relpersistence = 'u' AND name::text <> 'log_subjects' "
+
+    "UNION ALL SELECT format('%s is %s, so %s; set it to %s', setting, value, risk, remedy) FROM (VALUES "
+    "('synchronous_commit', 'local', 'commits do not wait for the synchronous standby, and a failover can lose "
+    "acknowledged writes', 'on'), "
+    "('synchronous_commit', 'remote_write', 'a failover after a power failure can lose acknowledged writes', 'on'), "
+    "('full_page_writes', 'off', 'a power failure can corrupt the database unless its file system writes pages "
+    "atomically', 'on'), "
+    "('data_sync_retry', 'on', 'a disk error can silently lose acknowledged writes', 'off'), "
+    "('session_replication_role', 'replica', 'the triggers that delete erased and expired data do not run', 'origin')"
+    ") AS risks (setting, value, risk, remedy) WHERE current_setting(setting) = value AND "
+    "(setting <> 'synchronous_commit' OR current_setting('synchronous_standby_names') <> '')";
+
+void gs_postgres_check_setup(struct gs_store *store, void (*warn)(const char *text)) {
+    struct gs_pg_link *link = &gs_postgres_of(store)->link;
+    PGresult *result = NULL;
+    if (gs_pg_link_query(link, findings, &result) == GS_EIO) {
+        warn(link->trouble);
+    }
+    for (int i = 0; i < PQntuples(result); i++) {
+        warn(PQgetvalue(result, i, 0));
+    }
+    PQclear(result);
+}
