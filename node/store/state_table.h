@@ -23,12 +23,13 @@ struct gs_state_page {
 };
 
 struct gs_state_table {
-    /* Replaces the page's rows with the names and stamps that follow `after` in the table's own order. */
+    /* Replaces the page's rows with the names and stamps that follow `after` in the table's own order. A row
+     * whose state is NULL has an even stamp other than 0, and so never that of an aggregate. */
     int (*list)(struct gs_state_table *table, struct gs_slice after, struct gs_state_page *page);
     /* Replaces the page's rows with those of its names that the table lacks, each with the stamp 0. */
     int (*find_missing)(struct gs_state_table *table, struct gs_state_page *page);
     /* Durably stores or deletes the rows, whose names must differ. If the server rejects the value of a page's only
-     * row, that row gets the state NULL. */
+     * row, that row gets the state NULL, and the result is GS_EINVAL. */
     int (*write)(struct gs_state_table *table, const struct gs_state_page *page);
     void (*close)(struct gs_state_table *table); /* frees `table` */
     const char *reason;                          /* of the last failure, without players' data */

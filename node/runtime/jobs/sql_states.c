@@ -10,6 +10,7 @@
 #include "node/store/state_table.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum {
@@ -18,13 +19,15 @@ enum {
     GATHER_MS = 1000, /* from a first change to its write, because more changes often follow at once */
     RETRY_MS = 1000,
     NAMES_MAX = 128 * 1024, /* a scan finds the changes of further aggregates */
+    REJECTED_MAX = 1024,    /* a scan after RESCAN_MS finds further rejected rows */
+    RESCAN_MS = 3600000,
     READS_MAX = 64,
     READS_AT_ONCE = 8,       /* limits the memory if large states follow small ones */
     READ_BYTES = 1024 * 1024 /* of one step; `reads_max` estimates how many states fit */
 };
 
 /* The queues, by priority. FOUND has the results of a scan. */
-enum queue { ERASED, RESTING, CHANGED, FOUND, FAILED, WRITING, QUEUES };
+enum queue { ERASED, RESTING, CHANGED, FOUND, FAILED, REJECTED, WRITING, QUEUES };
 /* A scan first lists the table's rows, and then looks for the aggregates that have none. */
 enum task { NOTHING, LIST, FIND_MISSING, WRITE };
 
@@ -33,7 +36,7 @@ struct item {
     TAILQ_ENTRY(item) link;
     uint64_t due_ms;
     enum queue queue;
-    bool is_outdated, is_erased, needs_rest;
+    bool is_outdated, is_erased, is_rejected, needs_rest;
     uint8_t name[];
 };
 
@@ -43,8 +46,10 @@ struct gs_sql_states {
     struct gs_state_table *table; /* NULL when the job has ended */
     struct gs_table items;
     TAILQ_HEAD(, item) queues[QUEUES];
-    size_t erasures; /* the items with `is_erased` */
-    uint64_t scan_due_ms, probe_due_ms;
+    size_t erasures;                   /* the items with `is_erased` */
+    size_t rejections;                 /* the items with `is_rejected` */
+    char rejection[GS_JOB_REASON_MAX]; /* the last one */
+    uint64_t scan_due_ms, probe_due_ms, retry_due_ms;
     enum task scan;
     uint8_t cursor[GS_CELL_KEY_MAX];
     size_t cursor_length;
@@ -59,8 +64,10 @@ struct gs_sql_states {
 };
 
 static void enqueue(struct gs_sql_states *job, struct item *item, enum queue queue) {
-    const uint64_t delays_ms[QUEUES] = {
-        [RESTING] = job->config.interval_ms, [CHANGED] = GATHER_MS, [FAILED] = RETRY_MS};
+    const uint64_t delays_ms[QUEUES] = {[RESTING] = job->config.interval_ms,
+                                        [CHANGED] = GATHER_MS,
+                                        [FAILED] = RETRY_MS,
+                                        [REJECTED] = job->config.interval_ms};
     TAILQ_REMOVE(&job->queues[item->queue], item, link);
     item->queue = item->is_erased && queue != WRITING ? ERASED : queue;
     item->due_ms = (gs_mono_ms() + delays_ms[item->queue]) / TICK_MS * TICK_MS;
@@ -69,6 +76,7 @@ static void enqueue(struct gs_sql_states *job, struct item *item, enum queue que
 
 static void drop(struct gs_sql_states *job, struct item *item) {
     job->erasures -= item->is_erased ? 1 : 0;
+    job->rejections -= item->is_rejected ? 1 : 0;
     TAILQ_REMOVE(&job->queues[item->queue], item, link);
     gs_table_remove(&job->items, &item->entry);
     free(item);
@@ -94,6 +102,8 @@ static struct item *mark_outdated(struct gs_sql_states *job, struct gs_slice nam
         }
         TAILQ_INSERT_TAIL(&job->queues[item->queue], item, link);
         enqueue(job, item, queue);
+    } else if (item->queue == REJECTED && queue == CHANGED) {
+        enqueue(job, item, RESTING);
     }
     item->is_outdated = true;
     item->needs_rest = item->needs_rest || queue == CHANGED;
@@ -181,7 +191,8 @@ static enum task choose_task(struct gs_sql_states *job) {
         return job->scan == LIST || take_names(job) ? job->scan : NOTHING;
     }
     /* Each failed name is retried alone, so that a state that always fails delays no other. */
-    return take_due(job, FAILED, FAILED, 1) || job->probe_due_ms <= gs_mono_ms() ? WRITE : NOTHING;
+    const enum queue last = job->retry_due_ms <= gs_mono_ms() ? REJECTED : FAILED;
+    return take_due(job, FAILED, last, 1) || job->probe_due_ms <= gs_mono_ms() ? WRITE : NOTHING;
 }
 
 static bool prepare(void *context) {
@@ -283,6 +294,22 @@ static void advance_scan(struct gs_sql_states *job) {
     }
 }
 
+/* Records whether the server has rejected the item's state. Returns true if the item is to be retried for that. */
+static bool note_rejection(struct gs_sql_states *job, struct item *item, bool is_rejected) {
+    job->rejections -= item->is_rejected ? 1 : 0;
+    item->is_rejected = is_rejected && job->rejections < REJECTED_MAX;
+    job->rejections += item->is_rejected ? 1 : 0;
+    if (is_rejected) {
+        (void)snprintf(job->rejection, sizeof job->rejection, "current_states has rows whose state is NULL: %s",
+                       job->table->reason);
+        job->retry_due_ms = gs_mono_ms() + RETRY_MS;
+        if (!item->is_rejected) {
+            request_scan(job, RESCAN_MS);
+        }
+    }
+    return item->is_rejected;
+}
+
 static void finish_writing(struct gs_sql_states *job, int error) {
     const bool is_outage = job->table_error == GS_ESTORE || error == GS_EOVERLOADED; /* no row is the cause */
     for (uint32_t i = job->page.count; i < job->taken; i++) {
@@ -293,6 +320,9 @@ static void finish_writing(struct gs_sql_states *job, int error) {
         if (error != 0) {
             item->is_outdated = true;
             enqueue(job, item, is_outage ? FOUND : FAILED);
+        } else if (note_rejection(job, item, job->table_error == GS_EINVAL)) {
+            enqueue(job, item, item->is_outdated ? RESTING : REJECTED);
+            item->is_outdated = true;
         } else if (!item->is_erased && job->items.count > NAMES_MAX) { /* busy names must leave room for the scan */
             request_scan(job, job->config.interval_ms / 2);
             drop(job, item);
@@ -314,7 +344,7 @@ static void close_table(void *context) {
 
 static void done(void *context) {
     struct gs_sql_states *job = context;
-    const int error = job->read_error != 0 ? job->read_error : job->table_error;
+    const int error = job->read_error != 0 ? job->read_error : job->table_error != GS_EINVAL ? job->table_error : 0;
     if (job->task == WRITE) {
         finish_writing(job, error);
     } else if (error == 0 && *job->config.core != NULL) {
@@ -323,7 +353,9 @@ static void done(void *context) {
     if (job->table_error == GS_ESTORE) {
         request_scan(job, 0);
     }
-    if (error != 0 || TAILQ_EMPTY(&job->queues[FAILED])) {
+    if (error == 0 && job->rejections > 0) {
+        gs_job_health_report(GS_JOB_ID_SQL_STATES, GS_EINVAL, job->rejection);
+    } else if (error != 0 || TAILQ_EMPTY(&job->queues[FAILED])) {
         gs_job_health_report(GS_JOB_ID_SQL_STATES, error, job->table_error != 0 ? job->table->reason : NULL);
     }
     job->probe_due_ms = gs_mono_ms() + (error != 0 ? 0 : PROBE_MS);

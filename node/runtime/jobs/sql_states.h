@@ -7,6 +7,8 @@
  * names), a *scan* compares the table's stamps with the core's, without loading any state. If no type is listed, the
  * job ends when a scan has emptied the table.
  *
+ * A state that the server rejects is stored as NULL. The job then counts as failing, and retries such rows slowly.
+ *
  * All functions are called on the loop, and accept a NULL job. */
 #ifndef GS_NODE_RUNTIME_JOBS_SQL_STATES_H
 #define GS_NODE_RUNTIME_JOBS_SQL_STATES_H

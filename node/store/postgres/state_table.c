@@ -28,6 +28,7 @@ static int connect_table(struct pg_table *table) {
                               "DO $$ BEGIN LOCK current_states IN SHARE MODE; END $$";
     if (gs_pg_link_open(&table->link, table->url, "globalstate states") != 0 ||
         gs_pg_session_check(&table->link) != 0 || gs_pg_link_command(&table->link, sql) != 0) {
+        (void)gs_pg_explain_lock(&table->link);
         gs_pg_link_close(&table->link);
         return GS_ESTORE;
     }
@@ -53,11 +54,13 @@ static int run(struct gs_state_table *base, const char *sql, const struct gs_pg_
         }
     }
     PQclear(result);
+    (void)(error == GS_EIO && gs_pg_explain_lock(&table->link));
     return error;
 }
 
 static int list(struct gs_state_table *table, struct gs_slice after, struct gs_state_page *page) {
-    static const char sql[] = "SELECT aggregate_type || '/' || aggregate_id, stamp FROM current_states "
+    static const char sql[] = "SELECT aggregate_type || '/' || aggregate_id, CASE WHEN state IS NULL THEN 2 ELSE stamp "
+                              "END FROM current_states "
                               "WHERE " KEY " > (" SPLIT("$1::text") ") ORDER BY aggregate_type, aggregate_id LIMIT $2";
     struct gs_pg_parameters parameters = {.count = 0};
     gs_pg_add_bytes(&parameters, after.bytes, after.length);
@@ -121,7 +124,11 @@ static int write_page(struct gs_state_table *table, const struct gs_state_page *
     const char *code = ((struct pg_table *)table)->link.sqlstate;
     const int error = send_rows(table, page, true);
     const bool is_bad_value = error == GS_EIO && (strncmp(code, "22", 2) == 0 || strncmp(code, "54", 2) == 0);
-    return is_bad_value && page->count == 1 ? send_rows(table, page, false) : error;
+    if (is_bad_value && page->count == 1) {
+        const int null_error = send_rows(table, page, false);
+        return null_error != 0 ? null_error : GS_EINVAL;
+    }
+    return error;
 }
 
 static void close_table(struct gs_state_table *table) {

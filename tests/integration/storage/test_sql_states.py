@@ -188,6 +188,20 @@ class OneRegion(Case):
         expected = {"player/text": None, "player/nul": {"a": {"b": "\\\ufffd"}}}
         wait_for("the other rows", lambda: {name: row[2] for name, row in self.table().items()} == expected)
 
+    def test_a_rejected_state_is_reported_and_retried(self) -> None:
+        index = "CREATE INDEX by_gold ON current_states (((state->>'gold')::int))"
+        self.node.start()
+        self.sql(index)
+        self.node.write("player/ada", increment("/gold", 3_000_000_000))
+        wait_for("the report", lambda: "state is NULL" in str(self.call("GET", "/health")["problems"]), every=0.5)
+        self.assertNotIn("3000000000", self.node.log())
+        self.sql("DROP INDEX by_gold")
+        self.wait_equal()
+        wait_for("its end", lambda: "job_failing" not in str(self.call("GET", "/health")["problems"]), every=0.5)
+        self.sql("UPDATE current_states SET state = NULL")  # as release 0.7 has left it
+        self.restart()
+        self.wait_equal()
+
     def test_invalid_settings(self) -> None:
         cases = [("GS_SQL_STATES", value, "must be * or types") for value in ("player/ada", "play*", "gs.schema")]
         for name, value, reason in (*cases, ("DATABASE_URL", "memory:", "needs PostgreSQL"),
