@@ -2,6 +2,7 @@
 
 #include <globalstate/json.h>
 
+#include <stdio.h>
 #include <string.h>
 
 /* Reads on if the window is used up: false at the end of the file. */
@@ -116,8 +117,11 @@ int gs_sheet_objects_next(struct gs_sheet_objects *objects, struct gs_sheet_row 
         }
         return error;
     }
+    objects->elements += objects->in_array;
     if (text->bytes[text->at] != '{') {
-        return reject(objects, ret_row, "is not a JSON object");
+        char why[64];
+        (void)snprintf(why, sizeof why, "element %llu is not a JSON object", (unsigned long long)objects->elements);
+        return reject(objects, ret_row, objects->in_array ? why : "is not a JSON object");
     }
     uint64_t lines = 0;
     size_t length = measure(text, &lines);

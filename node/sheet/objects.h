@@ -11,6 +11,7 @@
 struct gs_sheet_objects {
     struct gs_sheet_text *text; /* The input text; borrowed. */
     uint64_t line;              /* The 1-based line number of the read position. */
+    uint64_t elements;          /* The number of the array's elements that have begun. */
     bool in_array;
     bool array_ended;
     struct gs_buffer value; /* The object that was read last, as encoded by gs_json_parse. */

@@ -36,6 +36,12 @@ static bool begins_json(const struct gs_sheet_text *text, bool *ret_is_array) {
     return first == '[' ? second == '{' || second == ']' : second == '"' || second == '}';
 }
 
+bool gs_sheet_has_json_name(const char *path) {
+    const char *suffix = strrchr(path, '.');
+    return suffix != NULL && (strcasecmp(suffix, ".json") == 0 || strcasecmp(suffix, ".jsonl") == 0 ||
+                              strcasecmp(suffix, ".ndjson") == 0);
+}
+
 static int start(struct gs_sheet *sheet) {
     gs_sheet_text_close(&sheet->text);
     int error = gs_sheet_text_open(&sheet->text, &sheet->source, &sheet->encoding);
@@ -46,6 +52,7 @@ static int start(struct gs_sheet *sheet) {
     sheet->is_over = false;
     sheet->objects.text = &sheet->text;
     sheet->objects.line = 1;
+    sheet->objects.elements = 0;
     sheet->objects.in_array = false;
     sheet->objects.array_ended = false;
     sheet->empty_rows = 0;
@@ -390,7 +397,7 @@ int gs_sheet_open(struct gs_sheet *sheet, const struct gs_sheet_source *source, 
     } else if (error == 0) {
         const char *id = sheet->lacks_ids ? "id" : options->id;
         bool is_array = false;
-        sheet->is_json = options->separator == '\0' && begins_json(&sheet->text, &is_array);
+        sheet->is_json = (options->separator == '\0' && begins_json(&sheet->text, &is_array)) || options->is_json;
         if (sheet->lacks_ids && (sheet->is_json ? !is_array : begins_markup(sheet))) {
             error = gs_problem_set(problem, GS_EINVAL, "", "the file is neither CSV nor a JSON array");
         } else {

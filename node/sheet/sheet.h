@@ -16,6 +16,7 @@ struct gs_sheet_options {
     char separator;       /* 0 detects the separator. */
     const char *empty;    /* a word that stands for an empty cell, or NULL; borrowed until the sheet is closed */
     enum gs_sheet_dialect dialect;
+    bool is_json; /* Otherwise, the content decides. */
 };
 
 struct gs_sheet {
@@ -42,6 +43,8 @@ struct gs_sheet {
     uint64_t empty_rows;   /* The number of empty rows skipped so far. */
 };
 
+/* Whether the name of a file says that it is JSON, or JSON Lines. */
+bool gs_sheet_has_json_name(const char *path);
 /* Opens a sheet at its first row. `source` is copied, but its context is borrowed. On failure, returns GS_EIO,
  * GS_ENOMEM or GS_EINVAL, with the cause and a remedy in `problem->detail`. */
 int gs_sheet_open(struct gs_sheet *sheet, const struct gs_sheet_source *source, const struct gs_sheet_options *options,

@@ -596,10 +596,11 @@ static void close_reader(struct table_reader *reader) {
 }
 
 /* If the file has no header either, the reader keeps `error` and its problem. */
-static int read_numbered_rows(struct table_reader *reader, int error) {
+static int read_numbered_rows(struct table_reader *reader, bool is_json, int error) {
+    const struct gs_sheet_options options = {.is_json = is_json};
     const struct gs_sheet_source source = {read_bytes, &reader->file};
     struct gs_sheet sheet;
-    if (gs_sheet_open(&sheet, &source, &(struct gs_sheet_options){0}, &(struct gs_problem){0}) != 0) {
+    if (gs_sheet_open(&sheet, &source, &options, &(struct gs_problem){0}) != 0) {
         return error;
     }
     const bool lacks_names = !sheet.is_json && gs_sheet_is_among((uint8_t)sheet.names[0][0], "0123456789");
@@ -618,18 +619,19 @@ static int read_numbered_rows(struct table_reader *reader, int error) {
     reader->folder = folder;
     reader->in_force = in_force;
     reader->has_ids = true;
-    error = gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){0}, &reader->problem);
+    error = gs_sheet_open(&reader->sheet, &source, &options, &reader->problem);
     return error != 0 ? error : read_rows(reader);
 }
 
 /* Release 0.5 skips a file without the column id or id:text, unless the table is needed. */
-static int read_file(struct table_reader *reader, bool is_needed) {
+static int read_file(struct table_reader *reader, bool is_json, bool is_needed) {
     static const char *const ids[] = {"id", "id:text", "id:integer", "id:number"};
     const struct gs_sheet_source source = {read_bytes, &reader->file};
-    int error = gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){.id = ids[0]}, &reader->problem);
+    int error = gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){.id = ids[0], .is_json = is_json},
+                              &reader->problem);
     for (size_t i = 1; error != 0 && i < (is_needed ? sizeof ids / sizeof *ids : 2); i++) {
-        if (gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){.id = ids[i]}, &(struct gs_problem){0}) ==
-            0) {
+        if (gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){.id = ids[i], .is_json = is_json},
+                          &(struct gs_problem){0}) == 0) {
             reader->has_text_ids = reader->ids.is_trusted = i == 1;
             reader->needs_integer_ids = i > 1;
             error = reader->problem.code = 0;
@@ -639,7 +641,7 @@ static int read_file(struct table_reader *reader, bool is_needed) {
         reader->has_ids = !reader->sheet.is_json;
         error = read_rows(reader);
     }
-    return error == GS_EINVAL && is_needed && !reader->has_ids ? read_numbered_rows(reader, error) : error;
+    return error == GS_EINVAL && is_needed && !reader->has_ids ? read_numbered_rows(reader, is_json, error) : error;
 }
 
 int gs_schema_table_read(const char *path, size_t bytes_max, bool is_needed, struct gs_schema_folder *folder,
@@ -652,7 +654,9 @@ int gs_schema_table_read(const char *path, size_t bytes_max, bool is_needed, str
     if (reader.file < 0 || fstat(reader.file, &about) != 0) {
         error = gs_problem_set(&reader.problem, GS_EIO, "", "%s", strerror(errno));
     } else {
-        error = about.st_size > GS_REVISION_TABLE_BYTES_MAX ? GS_ETOOBIG : read_file(&reader, is_needed);
+        error = about.st_size > GS_REVISION_TABLE_BYTES_MAX
+                    ? GS_ETOOBIG
+                    : read_file(&reader, gs_sheet_has_json_name(path), is_needed);
     }
     table->drops_suffix = reader.drops_suffix;
     error = error != 0 ? error : build(&reader, &folder->arena, table);

@@ -344,7 +344,13 @@ static int run(struct import *import) {
         return status;
     }
     const struct gs_sheet_source source = {read_file, &import->file};
-    if (gs_sheet_open(&import->sheet, &source, &import->options, &problem) != 0) {
+    status = gs_sheet_open(&import->sheet, &source, &import->options, &problem);
+    if (status != 0 && import->options.separator == '\0' && gs_sheet_has_json_name(import->path)) {
+        import->options.is_json = true; /* the file is no CSV, so its errors are those of JSON */
+        problem = (struct gs_problem){0};
+        status = gs_sheet_open(&import->sheet, &source, &import->options, &problem);
+    }
+    if (status != 0) {
         return gs_cli_fail("import", "%s: %s", import->path, problem.detail);
     }
     status = ask_node(import);

@@ -164,6 +164,16 @@ class TableFiles(unittest.TestCase):
                 self.assertEqual(self.objections({"data/t.csv": f"id,v:{name}\n" + body}), "")
                 self.assertEqual(self.rows()[0]["v"], value)
 
+    def test_a_json_file_is_never_read_as_csv(self) -> None:
+        reader = {"actions/a.lua": action('return ctx.data("t", "*")')}
+        for text, words in ((b'["sword", "shield"]', "t.json:1: element 1 is not a JSON object"),
+                            (b'[["a", 1], ["b", 2]]', "t.json:1: element 1 is not"),
+                            (b'[null,\n{"id": 1}]', "t.json:1: element 1 is not"),
+                            (b'[{"id": 1},\n{"id": 2},\n3]', "t.json:3: element 3 is not"),
+                            (b'"sword"', "t.json:1: is not a JSON object")):
+            self.assertIn(words, self.objections(reader | {"data/t.json": text}))
+        self.assertIn("t.JSON is not stored", self.objections(reader | {"data/t.JSON": b'["sword"]'}))
+
     def test_a_capital_suffix_counts_where_an_action_would_lack_the_table(self) -> None:
         files = {"data/t.CSV": "id\na\n", "actions/a.lua": action('return {ctx.data("t").a, "players"}')}
         self.assertEqual((self.objections(files), self.rows()), ("", [{"id": "a"}]))

@@ -302,6 +302,13 @@ class Import(unittest.TestCase):
                 self.load(text, type, *FLAGS.get(name, ()))
                 self.assertEqual(self.states(type), STATES)
 
+    def test_a_json_list_of_other_values(self):
+        path = os.path.join(self.cluster.directory, "list.JSON")
+        with open(path, "w", encoding="utf-8") as file:
+            file.write('["sword", "shield"]')
+        said = self.run_program("import", path, "--type", self.new_type(), status=1)
+        self.assertIn("element 1 is not a JSON object", "".join(said))
+
     def test_questions(self):
         for name, (text, words, answer, states) in QUESTIONS.items():
             with self.subTest(name):
