@@ -54,6 +54,7 @@ static struct gs_slice find_part(struct gs_slice value, struct gs_slice name, ui
 }
 
 static struct gs_located in_value(struct gs_slice value, const struct gs_slice *names, uint32_t count) {
+    const size_t searched_bytes = value.length;
     for (uint32_t i = 0; i < count && value.length > 0; i++) {
         uint32_t index = 0;
         if (gs_is_scalar(value)) {
@@ -64,7 +65,9 @@ static struct gs_located in_value(struct gs_slice value, const struct gs_slice *
         }
         value = find_part(value, names[i], index);
     }
-    return value.length > 0 ? (struct gs_located){.kind = GS_LOCATED_VALUE, .value = value} : absent;
+    return (struct gs_located){.kind = value.length > 0 ? GS_LOCATED_VALUE : GS_LOCATED_ABSENT,
+                               .value = value,
+                               .searched_bytes = searched_bytes};
 }
 
 static struct gs_located in_list(const struct gs_list *list, const struct gs_slice *names, uint32_t count) {

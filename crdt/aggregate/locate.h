@@ -16,7 +16,8 @@ struct gs_located {
     const struct gs_field *field; /* borrowed from the state */
     /* The value in canonical encoding, borrowed from the aggregate or from the buffer passed to gs_locate. */
     struct gs_slice value;
-    const char *reason; /* Static text that completes a sentence starting with "the path". */
+    size_t searched_bytes; /* the size of the value in which the path has continued */
+    const char *reason;    /* Static text that completes a sentence starting with "the path". */
 };
 
 /* Finds the field or value at a nonempty `path` below `root`. The result may point into `buffer`, which must be empty

@@ -772,6 +772,41 @@ static int check_new_timers(struct gs_preparing *preparing, const struct gs_op *
     return 0;
 }
 
+/* Counts dead fields too, and leaves packed ones packed. A bounded counter takes as long as eight other fields. */
+static size_t count_fields(const struct gs_dot_map *map) {
+    struct gs_ordered_cursor cursor = {.ordered = &map->fields};
+    size_t count = 0;
+    for (const struct gs_field *f = NULL; (f = gs_ordered_next(&cursor));) {
+        count += f->type == GS_TYPE_MAP ? 1 + count_fields(f->store.map) : f->type == GS_TYPE_BOUNDED_COUNTER ? 8 : 1;
+    }
+    return count;
+}
+
+/* Resolves an op, unless the ops together cost the product of their number and a field's size. That happens if they
+ * search a log, list or register, which has no index by value, or clear a map, whose tombstones stay. A few searches
+ * are allowed at any size. */
+static int resolve_within_limit(struct gs_preparing *preparing, const struct gs_op *op) {
+    enum { SEARCHES_FREE = 8, SEARCH_BYTES_MIN = 4096, SEARCHED_BYTES_MAX = 16 << 20, FIELD_BYTES = 32 };
+    const size_t before = preparing->searched_bytes;
+    const int error = gs_preparing_resolve(preparing, op);
+    if (error != 0 || preparing->op_count <= SEARCHES_FREE) {
+        return error;
+    }
+    if (preparing->scratch &&
+        (op->kind == GS_OP_UNSET || (op->kind == GS_OP_SET && gs_value_kind(op->value) == GS_KIND_MAP))) {
+        const struct gs_field *left =
+            op->path.depth > 0 ? gs_dot_map_field_at(preparing->view, &op->path, GS_TYPE_MAP) : NULL;
+        const struct gs_dot_map *map = left ? left->store.map : op->path.depth == 0 ? preparing->view : NULL;
+        preparing->searched_bytes += map ? count_fields(map) * FIELD_BYTES : 0;
+    }
+    if (preparing->searched_bytes - before > SEARCH_BYTES_MIN && ++preparing->searches > SEARCHES_FREE &&
+        preparing->searched_bytes > SEARCHED_BYTES_MAX) {
+        return gs_preparing_fail(preparing, GS_ETOOBIG, "", &op->path,
+                                 "is large, and is searched or cleared too often in one event: use fewer operations");
+    }
+    return 0;
+}
+
 int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_op *ops, uint32_t count,
                          const struct gs_stamp *stamp, const char *prefix, struct gs_arena *arena,
                          struct gs_delta *ret_delta, struct gs_problem *problem) {
@@ -818,7 +853,7 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
     uint32_t first = 0; /* conditions that come before any change need no copy */
     for (; error == 0 && first < count && ops[first].kind == GS_OP_REQUIRE; first++) {
         preparing.number = first;
-        error = gs_preparing_resolve(&preparing, &ops[first]);
+        error = resolve_within_limit(&preparing, &ops[first]);
     }
     if (error == 0 && (begins || needs_scratch(seen, stamp, ops + first, count - first))) {
         error = gs_preparing_copy(&preparing, &scratch, ops + first, count - first, !begins);
@@ -832,7 +867,7 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
     for (uint32_t i = first; i < names && error == 0; i++) {
         preparing.number = i;
         error = is_restricted ? gs_preparing_check_named(&preparing, &ops[i]) : 0;
-        error = error != 0 ? error : gs_preparing_resolve(&preparing, &ops[i]);
+        error = error != 0 ? error : resolve_within_limit(&preparing, &ops[i]);
     }
     error = error == 0 && stamp->base ? gs_preparing_keep_emptied(&preparing, aggregate) : error;
     if (is_restricted) {

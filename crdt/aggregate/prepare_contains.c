@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { ELEMENT_BYTES = 4 /* stepping to an element takes as long as reading this many bytes */ };
+
 struct sought {
     uint64_t hash;
     struct gs_slice value;
@@ -65,18 +67,20 @@ static uint32_t find_hash(const struct sought *sought, uint32_t count, uint64_t 
     return low;
 }
 
-static void note_hints(const struct gs_list *list, struct sought *sought, uint32_t count, gs_dot *hints) {
+static void note_hints(struct gs_preparing *preparing, const struct gs_list *list, struct sought *sought,
+                       uint32_t count) {
     struct gs_list_cursor cursor = {.list = list};
     gs_dot dot;
     struct gs_slice value;
     qsort(sought, count, sizeof(*sought), compare_sought);
     for (uint32_t left = count; left > 0 && gs_list_next(&cursor, &dot, &value);) {
         uint64_t hash = hash_value(value);
+        preparing->searched_bytes += value.length + ELEMENT_BYTES;
         /* Of equal hashes the first is found in the same step as the others, unless the values differ. */
         for (uint32_t i = find_hash(sought, count, hash); i < count && sought[i].hash == hash && !sought[i].is_found;
              i++) {
             if (gs_value_same(value, sought[i].value)) {
-                hints[sought[i].number] = dot;
+                preparing->list_hints[sought[i].number] = dot;
                 sought[i].is_found = true;
                 left--;
             }
@@ -105,7 +109,7 @@ static void find_hints(struct gs_preparing *preparing, const struct gs_list *lis
         }
     }
     if (count > 1 && preparing->list_hints) {
-        note_hints(list, sought, count, preparing->list_hints);
+        note_hints(preparing, list, sought, count);
     }
     gs_memory_free(preparing->memory, sought, size);
 }

@@ -293,6 +293,8 @@ int gs_preparing_require(struct gs_preparing *preparing, const struct gs_op *op)
             error = reject(preparing, op, &subject, i, wanted);
         }
     }
+    preparing->searched_bytes +=
+        subject.buffer.length > subject.at.searched_bytes ? subject.buffer.length : subject.at.searched_bytes;
     gs_buffer_close(&subject.buffer);
     return error;
 }

@@ -29,6 +29,9 @@ struct gs_preparing {
     const struct gs_op *ops; /* of the event, indexed by `number`; may be NULL */
     uint32_t op_count;
     gs_dot *list_hints; /* for each op, in the arena (prepare_contains.c); NULL until a list is searched */
+    /* The ops so far that have searched a large field, and about how many bytes they have read. */
+    uint32_t searches;
+    size_t searched_bytes;
     const struct gs_stamp *stamp;
     struct gs_arena *arena;
     struct gs_change *changes;

@@ -10,11 +10,12 @@
 #include <globalstate/timers.h>
 
 enum {
-    NAME_BYTES = 4,     /* a colon, a comma, and the brackets of a new collection */
-    NUMBER_BYTES = 20,  /* of a new counter or flag */
-    MEMBER_BYTES = 41,  /* {"member":,"score":}, with a comma and a number */
-    PREVIEWED_MAX = 64, /* changes; comparing the paths of more would cost more than a copy of the aggregate */
-    SEPARATOR_BYTES = 2 /* a colon and a comma */
+    NAME_BYTES = 4,          /* a colon, a comma, and the brackets of a new collection */
+    NUMBER_BYTES = 20,       /* of a new counter or flag */
+    MEMBER_BYTES = 41,       /* {"member":,"score":}, with a comma and a number */
+    PREVIEWED_MAX = 64,      /* changes; comparing the paths of more would cost more than a copy of the aggregate */
+    SEPARATOR_BYTES = 2,     /* a colon and a comma */
+    ENCODED_PER_JSON_MAX = 9 /* the bytes of an encoded value for each byte of its JSON */
 };
 
 struct measuring {
@@ -74,8 +75,9 @@ static size_t count_replacement(struct measuring *measuring, const struct gs_cha
     if (is_fixed_size(old) && is_fixed_size(change->value)) {
         return 0;
     }
-    const size_t before = count_json(measuring, old);
     const size_t after = count_json(measuring, change->value);
+    /* Many changes may replace one large value, so it is not written as JSON if it is certainly the larger one. */
+    const size_t before = old.length / ENCODED_PER_JSON_MAX > after ? SIZE_MAX : count_json(measuring, old);
     growth->removes = growth->removes || after < before;
     return after > before ? after - before : 0;
 }

@@ -710,6 +710,10 @@ static int validate_old_container(const struct validation *validation, const str
     return error;
 }
 
+static bool is_within(const struct gs_path *path, const struct gs_path *above) {
+    return above->depth <= path->depth && gs_path_compare(&(struct gs_path){above->depth, path->names}, above) == 0;
+}
+
 static bool gives_up_rights(const struct gs_change *change) {
     return change->kind == GS_OP_DRAW || change->kind == GS_OP_TAKEOVER ||
            (change->kind == GS_OP_INCREMENT_BC && change->by < 0);
@@ -725,9 +729,7 @@ static bool precedes_removal(const struct gs_delta *delta, uint32_t index, uint3
     if (!gives_up_rights(change) || *next == delta->count || delta->changes[*next].kind != GS_OP_UNSET) {
         return false;
     }
-    const struct gs_path *removed = &delta->changes[*next].path;
-    const struct gs_path above = {.depth = removed->depth, .names = change->path.names};
-    return removed->depth <= change->path.depth && gs_path_compare(&above, removed) == 0;
+    return is_within(&change->path, &delta->changes[*next].path);
 }
 
 /* `parent` is the rule of the map that contains the field, or NULL. */
@@ -764,14 +766,43 @@ static int take_change(struct validation *validation, const struct gs_change *ch
         return 0;
     }
     int error = add_along(validation, change);
-    if (error == 0 && change->kind == GS_OP_UNSET) {
-        return gs_aggregate_visit_fields(validation->aggregate, &change->path, add_below, validation);
+    if (change->kind == GS_OP_UNSET) {
+        return error; /* add_removed adds the fields below it */
     }
     error = error != 0 || is_removal ? error : validate_new_keys(validation, change);
     if (validation->rules[change->path.depth]) {
         return error;
     }
     return error != 0 || is_removal || change->path.depth == 0 ? error : validate_known(validation, &change->path);
+}
+
+/* Adds each old field below an unset once, however many unsets remove it. Sorting puts a path before those below it. */
+static int add_removed(struct validation *validation, const struct gs_delta *delta) {
+    struct gs_arena *arena = validation->violations->arena;
+    struct item *unsets = NULL;
+    uint32_t count = 0;
+    uint32_t capacity = 0;
+    for (const struct gs_change *change = delta->changes; change < delta->changes + delta->count; change++) {
+        if (change->kind == GS_OP_UNSET && !gs_path_is_timer(&change->path)) {
+            if (gs_arena_grow(arena, &unsets, count, &capacity, 2, sizeof(*unsets)) != 0) {
+                return GS_ENOMEM;
+            }
+            unsets[count++] = (struct item){.path = change->path, .change = change};
+        }
+    }
+    struct item *spare = count > 1 ? gs_arena_alloc(arena, count / 2 * sizeof(*spare)) : NULL;
+    if (count > 1 && !spare) {
+        return GS_ENOMEM;
+    }
+    sort_items(unsets, count, spare);
+    int error = 0;
+    for (uint32_t i = 0; i < count && error == 0; i++) {
+        if (i == 0 || !is_within(&unsets[i].path, &validation->change->path)) {
+            validation->change = unsets[i].change;
+            error = gs_aggregate_visit_fields(validation->aggregate, &unsets[i].path, add_below, validation);
+        }
+    }
+    return error;
 }
 
 static int validate_items(struct validation *validation) {
@@ -863,6 +894,7 @@ static int validate_delta(const struct gs_schema *schema, const struct gs_aggreg
         error = take_change(&validation, &delta->changes[i], precedes_removal(delta, i, &next));
         error = error != 0 ? error : validate_new_container(&validation, &delta->changes[i]);
     }
+    error = error != 0 ? error : add_removed(&validation, delta);
     error = error != 0 ? error : validate_items(&validation);
     gs_preview_free(validation.preview);
     return error;

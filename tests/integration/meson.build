@@ -230,6 +230,7 @@ process_tests = [
   ['boards', files('types/test_boards.py'), [], 180],
   ['large', files('types/test_large.py'), [], 240],
   ['large_requests', files('api/test_large_requests.py'), [], 180],
+  ['request_bounds', files('budgets/test_request_bounds.py'), [], 300],
   ['bootstrap', files('replication/test_bootstrap.py'), [], 240],
   ['catch_up', files('replication/test_catch_up.py'), [], 400],
   ['old_backup', files('storage/test_old_backup.py'), [], 300],

@@ -322,6 +322,108 @@ static void test_conditions_on_a_list_see_earlier_ops(void **state) {
     gs_arena_close(&arena);
 }
 
+/* The memory in which validation lists the fields of a write that clears and refills a map `times` times. */
+static size_t measure_clearing(const char *clear, uint32_t times) {
+    struct replica replica = replica_new(1);
+    struct gs_memory memory = {0};
+    struct gs_arena arena = {0};
+    struct gs_arena listed = {.memory = &memory};
+    struct gs_violations violations = {.arena = &listed};
+    struct gs_buffer ops = {0};
+    struct gs_schema schema;
+    struct gs_delta delta;
+    const char *fields =
+        "{'fields':{'/m/g/*':{'type':'register','max':5},'/m/g/e8':{'type':'register','required':true}}}";
+    assert_int_equal(gs_schema_read(value_of(&arena, fields), &arena, &schema, NULL), 0);
+    fill(&replica, "{'op':'set','path':'/m/g/e#','value':1}", 2000);
+    for (uint32_t i = 0; i < times; i++) {
+        append_op(&ops, clear, i);
+        append_op(&ops, "{'op':'set','path':'/m/g/new','value':1}", i);
+    }
+    assert_int_equal(replica_prepare(&replica, 1000, finish_ops(&ops), &arena, &delta, NULL), 0);
+    assert_int_equal(gs_schema_judge(&schema, replica.state, &delta, NULL, NULL, &violations), 0);
+    assert_int_equal(violations.count, 1);
+    assert_string_equal(violations.items[0].rule, "required");
+    const size_t used = memory.used;
+    gs_aggregate_free(replica.state);
+    gs_arena_close(&listed);
+    gs_arena_close(&arena);
+    gs_buffer_close(&ops);
+    return used;
+}
+
+static void test_a_removed_field_is_validated_once(void **state) {
+    (void)state;
+    static const char *const clears[] = {
+        "{'op':'unset','path':'/m'}", "{'op':'unset','path':''}",
+        "{'op':'unset','path':'/m/g'},{'op':'set','path':'/m/a','value':1},{'op':'unset','path':'/m'}"};
+    const size_t once = measure_clearing(clears[0], 1);
+    for (size_t i = 0; i < sizeof(clears) / sizeof(*clears); i++) {
+        assert_in_range(measure_clearing(clears[i], 50), once / 2, once * 3 / 2);
+    }
+}
+
+static int prepare_repeated(struct replica *replica, const char *form, uint32_t times) {
+    struct gs_arena arena = {0};
+    struct gs_buffer ops = {0};
+    struct gs_delta delta;
+    for (uint32_t i = 0; i < times; i++) {
+        append_op(&ops, form, i);
+    }
+    const int error = replica_prepare(replica, 1000, finish_ops(&ops), &arena, &delta, NULL);
+    gs_buffer_close(&ops);
+    gs_arena_close(&arena);
+    return error;
+}
+
+/* Each field has about 100 KB. */
+static void test_conditions_search_a_limited_amount(void **state) {
+    (void)state;
+#define TEXT "0123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789"
+    struct replica replica = replica_new(1);
+    struct gs_buffer array = {0};
+    fill(&replica, "{'op':'append','path':'/log','value':'" TEXT "'}", 1000);
+    fill(&replica, "{'op':'insert','path':'/list','index':0,'value':'#" TEXT "'}", 1000);
+    gs_buffer_text(&array, "{'op':'set','path':'/array','value':[1");
+    for (uint32_t i = 0; i < 1000; i++) {
+        gs_buffer_text(&array, ",'" TEXT "'");
+    }
+    gs_buffer_append(&array, "]}", 3);
+    fill(&replica, (const char *)array.bytes, 1);
+    static const char *const searches[] = {
+        "{'op':'require','path':'/log','contains':'" TEXT "'}", "{'op':'require','path':'/array','contains':1}",
+        "{'op':'require','path':'/array/900','exists':true}",
+        "{'op':'insert','path':'/list','index':1000,'value':#},{'op':'require','path':'/list','contains':#}"};
+    for (size_t i = 0; i < sizeof(searches) / sizeof(*searches); i++) {
+        assert_int_equal(prepare_repeated(&replica, searches[i], 100), 0);
+        assert_int_equal(prepare_repeated(&replica, searches[i], 400), GS_ETOOBIG);
+    }
+    assert_int_equal(prepare_repeated(&replica, "{'op':'require','path':'/list','contains':'0" TEXT "'}", 1000), 0);
+    assert_int_equal(prepare_repeated(&replica, "{'op':'require','path':'/log/#','exists':true}", 1000), 0);
+    assert_int_equal(prepare_repeated(&replica, "{'op':'require','path':'/array','exists':true}", 1000), 0);
+    gs_buffer_close(&array);
+    gs_aggregate_free(replica.state);
+}
+
+/* A removed counter leaves a tombstone, which each further removal of its map passes over. */
+static void test_clearing_passes_over_a_limited_amount(void **state) {
+    (void)state;
+    static const char *const clears[] = {"{'op':'unset','path':'/m'},{'op':'set','path':'/m/a','value':#}",
+                                         "{'op':'unset','path':''},{'op':'set','path':'/m/a','value':#}",
+                                         "{'op':'set','path':'/m','value':{'a':#}}"};
+    struct replica counters = replica_new(1);
+    struct replica registers = replica_new(1);
+    fill(&counters, "{'op':'increment','path':'/m/e#','by':1}", 2000);
+    fill(&registers, "{'op':'set','path':'/m/e#','value':1}", 2000);
+    for (size_t i = 0; i < sizeof(clears) / sizeof(*clears); i++) {
+        assert_int_equal(prepare_repeated(&counters, clears[i], 100), 0);
+        assert_int_equal(prepare_repeated(&counters, clears[i], 400), GS_ETOOBIG);
+        assert_int_equal(prepare_repeated(&registers, clears[i], 400), 0);
+    }
+    gs_aggregate_free(counters.state);
+    gs_aggregate_free(registers.state);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_joins_keep_steps_and_sum),
@@ -330,6 +432,9 @@ int main(void) {
         cmocka_unit_test(test_allocations_of_named_changes_do_not_grow),
         cmocka_unit_test(test_old_names_count_once_among_many),
         cmocka_unit_test(test_conditions_on_a_list_see_earlier_ops),
+        cmocka_unit_test(test_a_removed_field_is_validated_once),
+        cmocka_unit_test(test_conditions_search_a_limited_amount),
+        cmocka_unit_test(test_clearing_passes_over_a_limited_amount),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

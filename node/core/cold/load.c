@@ -25,7 +25,9 @@ enum {
     BACKGROUND_LOADS_MAX = 16,    /* background loads start while fewer loads are in progress, … */
     BACKGROUND_LOADS_IF_BUSY = 2, /* … or these, within BUSY_MS of a load for a request or a peer's batch */
     BUSY_MS = 1000,
-    OWED_MS = 10 /* one background load starts this often, so that constant requests cannot starve them */
+    OWED_MS = 10,             /* one background load starts this often, so that constant requests cannot starve them */
+    PAGE_LOADS_FIRST = 16,    /* a list loads this many states before it can estimate the others */
+    PAGE_BYTES_MIN = 16 << 20 /* the memory that the states of a list's page may use, even if the cache is smaller */
 };
 
 bool gs_cold_is_off(const struct gs_core *core) {
@@ -306,10 +308,23 @@ bool gs_cold_holds_home(struct gs_core *core, struct gs_command *command, struct
     return hold(core, command, missing, update);
 }
 
+/* The states of a page so far. An evicted state's size is unknown, so it counts as the average of those in memory. */
+struct page_size {
+    uint64_t warm_bytes;
+    uint32_t warm, cold;
+};
+
+static bool is_page_full(const struct gs_core *core, const struct page_size *size) {
+    const uint64_t most = core->cold->room > PAGE_BYTES_MIN ? core->cold->room : PAGE_BYTES_MIN;
+    return size->warm < PAGE_LOADS_FIRST ? size->cold >= PAGE_LOADS_FIRST || size->warm_bytes > most
+                                         : size->warm_bytes / size->warm * (size->warm + size->cold) > most;
+}
+
 bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, const struct gs_list_request *page,
                         struct gs_slice after, struct gs_update *update, int *ret_error) {
     const struct gs_cell *missing = NULL;
     struct gs_order_place place;
+    struct page_size size = {0};
     *ret_error = 0;
     struct gs_table_entry *entry = core->stats.cold > 0 ? gs_order_after(&core->cells.listed, after, &place) : NULL;
     for (uint32_t i = 0; entry != NULL && i < page->limit && *ret_error == 0; i++) {
@@ -319,6 +334,14 @@ bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, const 
         if (gs_slice_compare(gs_cell_type(cell), page->type) != 0 ||
             (prefix.length > 0 && (id.length < prefix.length || memcmp(id.bytes, prefix.bytes, prefix.length) != 0))) {
             break;
+        }
+        if (cell->aggregate != NULL) {
+            size.warm++;
+            size.warm_bytes += cell->warm->counted_bytes;
+        } else if (command->kind == GS_COMMAND_LIST && is_page_full(core, &size)) {
+            break; /* the list continues here after the loads so far, or else its page ends here */
+        } else {
+            size.cold++;
         }
         *ret_error = require_with_home(core, cell, home_of(core, gs_cell_type(cell), id), &missing);
         entry = gs_order_next(&core->cells.listed, &place);

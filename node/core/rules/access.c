@@ -16,12 +16,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+enum { COMPARED_MAX = 200000 /* stored entries, after which a write's `set` operations may compare no more */ };
+
 /* One player and the present state of one aggregate. */
 struct subject {
     const struct gs_player_names *player;
     struct gs_slice id;
     const struct gs_rules *rules;         /* NULL: the type has none */
     const struct gs_aggregate *aggregate; /* NULL: it does not exist, or has expired */
+    uint64_t *compared;                   /* counts the stored entries that the `set` operations of a write compare */
 };
 
 const struct gs_aggregate *gs_access_state(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
@@ -317,6 +320,7 @@ static bool removes_entry(struct removal *removal, const struct gs_path *path, i
         stored.failed == 0 ? list_entries(gs_slice_make(stored.bytes, stored.length), type, &old_count) : NULL;
     struct gs_slice *new = list_entries(value, type, &new_count);
     bool found = old == NULL || new == NULL;
+    *removal->subject->compared += old_count;
     for (uint32_t i = 0, j = 0; !found && i < old_count; i++) {
         while (j < new_count && gs_slice_compare(new[j], old[i]) < 0) {
             j++;
@@ -338,6 +342,7 @@ static bool enter_field(struct removal *removal, const struct gs_path *path, int
     level->kept.nodes_left = UINT32_MAX;
     level->kept_left = gs_value_kind(value) == GS_KIND_MAP ? gs_read_map(&level->kept, UINT32_MAX) : 0;
     level->owner = OWNER_UNKNOWN;
+    ++*removal->subject->compared;
     if (value.length == 0 && find_owner(removal, path) == OWNER_OTHER) {
         return !permits(removal, GS_OP_UNSET, path);
     }
@@ -408,10 +413,15 @@ static int check_ops(const struct subject *subject, const struct gs_write_change
     for (uint32_t i = 0; i < change->op_count; i++) {
         const struct gs_op *op = &change->ops[i];
         const bool is_guard = op->kind == GS_OP_REQUIRE;
+        const uint64_t compared = *subject->compared;
         if (is_guard ? !result->may_read : !may_apply(subject, admitting, op)) {
             char field[GS_PROBLEM_FIELD_MAX];
             (void)snprintf(field, sizeof field, "/ops/%u", (unsigned)i);
             return reject_op(subject, admitting, op, field, result);
+        }
+        if (compared > COMPARED_MAX && *subject->compared > compared) { /* each `set` is compared with the old state */
+            return gs_problem_set(&result->problem, GS_ETOOBIG, "/ops",
+                                  "the write replaces shared collections too often: set each of them only once");
         }
         changes = changes || !is_guard;
     }
@@ -434,7 +444,8 @@ int gs_access_admit_write(const struct gs_core *core, struct gs_command *command
     }
     const struct gs_write_change *change = &write->changes[0];
     const struct gs_player_names player = gs_player_from_sub(command->player);
-    const struct subject subject = find_subject(core, &player, change->aggregate_type, change->aggregate_id);
+    struct subject subject = find_subject(core, &player, change->aggregate_type, change->aggregate_id);
+    subject.compared = &(uint64_t){0};
     result->may_read = may_read(&subject);
     result->error = check_ops(&subject, change, result);
     return result->error;

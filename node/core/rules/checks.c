@@ -319,7 +319,8 @@ int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, c
                    const struct gs_delta *delta, struct gs_violations *violations, struct gs_problem *problem) {
     const struct gs_rules *rules = gs_rules_find(core, change->aggregate_type);
     bool is_event = delta->count > 0 || change->kind == GS_WRITE_OPS;
-    if (rules == NULL || rules->check.length == 0 || core->config.scripts == NULL || !is_event) {
+    if (rules == NULL || rules->check.length == 0 || core->config.scripts == NULL || !is_event ||
+        (core->rules->has_rehearsed && problem != NULL)) {
         return 0;
     }
     const uint32_t steps_max = target->write->check_steps_max;
@@ -366,6 +367,10 @@ bool gs_check_accepts_runners_up(struct gs_core *core, const struct gs_write_cha
     listed.attempt_count = 0;
     return !has_runner_up ||
            (gs_check_judge(core, change, target, &listed, &violations, NULL) == 0 && violations.count == 0);
+}
+
+void gs_checks_set_rehearsed(struct gs_core *core, bool has_rehearsed) {
+    core->rules->has_rehearsed = has_rehearsed;
 }
 
 uint64_t gs_check_total_steps(const struct gs_core *core) {

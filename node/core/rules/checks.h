@@ -58,6 +58,8 @@ int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, c
 bool gs_check_accepts_runners_up(struct gs_core *core, const struct gs_write_change *change,
                                  const struct gs_write_target *target, const struct gs_delta *delta,
                                  struct gs_arena *arena);
+/* While this is set, gs_check_judge runs no check, because the same write has passed it in this step's rehearsal. */
+void gs_checks_set_rehearsed(struct gs_core *core, bool has_rehearsed);
 /* Returns the steps that gs_check_judge has used since the core started. */
 uint64_t gs_check_total_steps(const struct gs_core *core);
 

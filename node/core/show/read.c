@@ -326,6 +326,11 @@ static int add_items(struct gs_core *core, struct gs_command *command, uint64_t 
     struct gs_list_result *page = &command->result.list;
     size_t bytes = strlen("{\"items\":["); /* of the response so far */
     while (id.length > 0 && page->view_count < limit && bytes < LIST_BYTES_MAX) {
+        if (listed == &core->cells.listed && core->stats.cold > 0 &&
+            gs_cell_find(core, command->request.list.type, id)->aggregate == NULL) {
+            GS_ASSERT(page->view_count > 0);
+            break; /* gs_cold_holds_page has found that the page's states fill the cache */
+        }
         int error = add_item(core, command, id, group);
         if (error != 0) {
             return error;

@@ -18,6 +18,7 @@
 #include "node/core/identity/catch_up.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/rules/access.h"
+#include "node/core/rules/checks.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/expiry.h"
 #include "node/core/state/idempotency.h"
@@ -399,7 +400,9 @@ GATE(rules_and_rights) {
     const struct gs_write_result *result = &command->result.write.items[attempt->first];
     int outcome = GS_GATE_PASS;
     while (outcome == GS_GATE_PASS) {
+        gs_checks_set_rehearsed(core, is_rehearsed(command));
         const int error = gs_write_carry_out(core, command, attempt->first, &command->progress.write.group);
+        gs_checks_set_rehearsed(core, false);
         if (error != 0 || (result->error != GS_EBOUND && !result->awaits_removal) || result->replayed) {
             return error == GS_EBUSY ? await_capacity(core, command) : error;
         }

@@ -199,6 +199,17 @@ static bool needs_preview(const struct dropping *dropping, const struct gs_schem
     return false;
 }
 
+/* True if an earlier unset has removed all that this one could. follow_earlier would then fail for each counter. */
+static bool is_repeated(const struct dropping *dropping) {
+    const struct gs_path *path = &dropping->ops[dropping->index].path;
+    for (const struct gs_op *op = dropping->ops; op < dropping->ops + dropping->index; op++) {
+        if (op->kind == GS_OP_UNSET && op->path.depth <= path->depth && gs_spend_is_touched(op, 1, path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* `preview` is NULL if the node made the ops. */
 static int drop_counters(struct dropping dropping, const struct gs_aggregate *aggregate,
                          struct gs_ops_preview *preview) {
@@ -214,7 +225,8 @@ static int drop_counters(struct dropping dropping, const struct gs_aggregate *ag
             dropping.index = 0;
         }
     }
-    return gs_aggregate_visit_rights_below(aggregate, &unset->path, drop_counter, &dropping);
+    return is_repeated(&dropping) ? 0
+                                  : gs_aggregate_visit_rights_below(aggregate, &unset->path, drop_counter, &dropping);
 }
 
 static bool takes_away(const struct gs_write_change *change, const struct gs_op *op) {

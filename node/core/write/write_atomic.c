@@ -5,6 +5,7 @@
 #include "node/core/log/group.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
+#include "node/core/rules/checks.h"
 #include "node/core/rules/gains.h"
 #include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
@@ -13,7 +14,10 @@
 
 #include <string.h>
 
-enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1 };
+enum {
+    KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1,
+    CHECK_STEPS_MAX = 50000000 /* of one batch, which cannot yield to other requests */
+};
 
 struct copy {
     struct gs_table_entry entry; /* key: "type/id" */
@@ -150,6 +154,7 @@ int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct g
     struct gs_batch_writer writer = {0};
     struct gs_batch_writer real = core->log.writer;
     gs_hlc clock = gs_clocks_hlc(core);
+    const uint64_t steps_end = gs_check_total_steps(core) + CHECK_STEPS_MAX;
     open_scratch(&scratch);
     gs_batch_writer_begin(&writer, &core->origins.self->origin, real.first_seq + real.count);
     int error = 0;
@@ -158,6 +163,12 @@ int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct g
         struct gs_event event;
         error = rehearse_one(core, &scratch, &command->request.write.writes[i], arena, &event, result);
         error = error != 0 || result->already_applied ? error : gs_batch_writer_add(&writer, &event);
+        if (error == 0 && gs_check_total_steps(core) > steps_end) {
+            error = gs_problem_set(&result->problem, GS_ETOOBIG, "",
+                                   "the checks of the atomic batch have used more than %d steps: send fewer events, "
+                                   "or omit atomic",
+                                   CHECK_STEPS_MAX);
+        }
         *ret_failed = i;
     }
     gs_group_end_dry_run(core, real.count);

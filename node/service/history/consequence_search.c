@@ -2,22 +2,15 @@
 
 #include "node/base/clock.h"
 #include "node/base/system/priority.h"
-#include "node/base/system/process.h"
 #include "node/history/pool_renewal.h"
 #include "node/store/cache_budget.h"
 
 #include <inttypes.h>
-#include <malloc.h>
 #include <pthread.h>
 #include <sys/prctl.h>
 #include <time.h>
 
-enum {
-    GRANTED_SHARE = 8, /* of the budget, which a search gets even on a full node, where the cache makes room for it */
-    REPLAY_BYTES_MAX = 64 << 20,
-    GRANT_STEP_BYTES = 1 << 20,
-    TRANSACTION_MS = 250
-};
+enum { REPLAY_BYTES_MAX = 64 << 20, GRANT_STEP_BYTES = 1 << 20, TRANSACTION_MS = 250 };
 
 /* Only one search at a time may exceed its share, or two would count on the same free memory. */
 static pthread_mutex_t large_search = PTHREAD_MUTEX_INITIALIZER;
@@ -53,11 +46,8 @@ static int grant_more(struct run *run, size_t held, size_t wanted) {
             return error;
         }
     }
-    if (gs_resident_bytes() + wanted > budget) {
-        (void)malloc_trim(0); /* the resident memory includes what earlier requests have freed */
-    }
     run->granted_bytes = held + wanted + GRANT_STEP_BYTES;
-    return gs_resident_bytes() + wanted <= budget
+    return gs_cache_budget_admits(held, wanted)
                ? 0
                : gs_problem_set(run->problem, GS_ETOOBIG, "/events",
                                 "the search does not fit into the memory budget of %" PRIu64 " MiB (GS_MEMORY_BYTES)",
@@ -71,7 +61,7 @@ static int proceed(void *context, size_t held, size_t wanted) {
 }
 
 static int search(struct run *run) {
-    run->granted_bytes = gs_cache_budget_total() / GRANTED_SHARE;
+    run->granted_bytes = gs_cache_budget_total() / GS_REQUEST_BUDGET_SHARE;
     run->renewed_ms = gs_mono_ms();
     run->goal.now_ms = gs_wall_ms();
     run->goal.resources = (struct gs_consequences_resources){gs_cache_budget_share(REPLAY_BYTES_MAX), proceed, run};

@@ -430,8 +430,7 @@ static size_t limit_differences(const struct gs_request *request) {
 /* Completes the response object, which the caller has begun. */
 static int respond_with_set(const struct rollback *rollback, struct gs_response *response) {
     const struct gs_buffer *consequences = &rollback->consequences;
-    int error = gs_rollback_set_write_json(&rollback->set, rollback->dry, limit_differences(rollback->request),
-                                           &response->body);
+    int error = gs_rollback_set_write_json(&rollback->set, &response->body);
     if (consequences->length > 0) {
         gs_json_raw(&response->body, "consequences", gs_slice_make(consequences->bytes, consequences->length));
     }
@@ -471,7 +470,9 @@ static int plan_set(struct rollback *rollback, const struct gs_past *past, struc
     if (error == 0 && rollback->options.follows) {
         error = gs_consequences_extend(&found, &goal, problem);
     }
-    error = error != 0 ? error : gs_rollback_set_plan(&rollback->set, past, &goal, rollback->dry, problem);
+    rollback->set.is_dry_run = rollback->dry;
+    rollback->set.difference_bytes = limit_differences(rollback->request);
+    error = error != 0 ? error : gs_rollback_set_plan(&rollback->set, past, &goal, problem);
     gs_consequences_close(&found);
     return error;
 }

@@ -9,12 +9,15 @@
 #include "node/model/ownership.h"
 #include "node/model/revocable.h"
 #include "node/service/request/fault.h"
+#include "node/store/cache_budget.h"
 
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum { PAGE = 64, TURNS_MAX = GS_HISTORY_READERS / 2 };
+enum { CANCELED = 1, CONFIRMED = 2 }; /* the bits of gs_rollback_set.fates */
 
 /* The limit applies to the process, because it also protects the processors. */
 static struct {
@@ -45,6 +48,7 @@ void gs_rollback_set_close(struct gs_rollback_set *set) {
         gs_rollback_plan_close(&set->parts[i]->plan);
     }
     gs_arena_close(&set->arena);
+    gs_buffer_close(&set->described);
     *set = (struct gs_rollback_set){0};
 }
 
@@ -206,7 +210,7 @@ static int check_rollbacks(struct gs_rollback_part *part, const struct gs_past *
                                 version + 1);
 }
 
-static int plan_part(struct gs_rollback_part *part, const struct gs_past *past, bool keeps_timers) {
+static int plan_part(struct gs_rollback_set *set, struct gs_rollback_part *part, const struct gs_past *past) {
     if (gs_is_foreign(past->shard, part->type, part->id)) {
         return gs_problem_set(&part->obstacle, GS_ECROSSSHARD, NULL, "a split has moved the aggregate to shard %u",
                               gs_shard_of(part->id, past->shard.count));
@@ -219,9 +223,12 @@ static int plan_part(struct gs_rollback_part *part, const struct gs_past *past, 
     if (error != 0 || (part->has_plan && part->plan.current == part->version)) {
         return error;
     }
-    const struct gs_rollback_goal goal = {
-        .events = part->events, .event_count = part->event_count, .releases_names = true, .keeps_timers = keeps_timers};
+    const struct gs_rollback_goal goal = {.events = part->events,
+                                          .event_count = part->event_count,
+                                          .releases_names = true,
+                                          .keeps_timers = set->keeps_timers};
     gs_rollback_plan_close(&part->plan);
+    part->plan.arena.memory = &set->memory;
     error = gs_rollback_plan_make(past, part->type, part->id, &goal, &part->plan, &part->obstacle);
     error = error != 0 || part->plan.count == 0 || !part->plan.lacks_history ? error : check_rollbacks(part, past);
     error = error != 0 || part->plan.count == 0 ? error : gs_rollback_check_size(&part->plan, &part->obstacle);
@@ -238,10 +245,51 @@ static int compare_versions(const void *a, const void *b) {
     return (left > right) - (left < right);
 }
 
+static void note_fates(struct gs_rollback_set *set, const struct gs_rollback_goal *goal,
+                       const struct gs_rollback_plan *plan) {
+    for (uint32_t i = 0; plan->count > 0 && i < goal->event_count; i++) {
+        const struct gs_rollback_event *named = &goal->events[i];
+        for (uint32_t k = 0; k < plan->count; k++) {
+            const struct gs_cancelled *it = &plan->cancelled[k];
+            set->fates[i] |= it->seq == named->seq && gs_origin_equal(&it->origin, &named->origin) ? CANCELED : 0;
+        }
+        for (uint32_t k = 0; k < plan->confirmed_count; k++) {
+            const struct gs_rollback_event *it = &plan->confirmed[k];
+            set->fates[i] |= it->seq == named->seq && gs_origin_equal(&it->origin, &named->origin) ? CONFIRMED : 0;
+        }
+    }
+}
+
+/* A dry run keeps only the description of a part, which the response will copy. A rollback keeps the whole plan, and
+ * adds the memory of its states to `*states`. */
+static int keep_part(struct gs_rollback_set *set, struct gs_rollback_part *part, size_t *states,
+                     struct gs_problem *problem) {
+    if (set->is_dry_run) {
+        const int error = gs_rollback_set_write_part(set, part, &set->described);
+        gs_rollback_plan_close(&part->plan);
+        if (error != 0 || set->described.failed != 0) {
+            return error != 0 ? error : GS_ENOMEM;
+        }
+    }
+    *states += part->plan.before != NULL ? gs_aggregate_bytes(part->plan.before) : 0;
+    *states += part->plan.target != NULL ? gs_aggregate_bytes(part->plan.target) : 0;
+    const size_t held = *states + set->memory.used + set->described.length;
+    /* The memory of a single plan is already spent, and no smaller request could avoid it. */
+    if (set->count == 1 || gs_cache_budget_admits(held, set->described.length)) {
+        return 0;
+    }
+    return gs_problem_set(problem, GS_ETOOBIG, "/events",
+                          "the rollback does not fit into the memory budget of %" PRIu64
+                          " MiB (GS_MEMORY_BYTES): name fewer events, or use globalstate rollback",
+                          gs_cache_budget_total() >> 20);
+}
+
 /* The longest history comes last, so a request that one player blocks does not replay the history of a whole market. */
-static int plan_parts(struct gs_rollback_set *set, const struct gs_past *past, bool is_dry_run,
+static int plan_parts(struct gs_rollback_set *set, const struct gs_past *past, const struct gs_rollback_goal *goal,
                       struct gs_problem *problem) {
+    size_t states = 0;
     int error = 0;
+    memset(set->fates, 0, goal->event_count);
     for (uint32_t i = 0; error == 0 && i < set->count; i++) {
         struct gs_rollback_part *part = set->parts[i];
         error = past->reader->methods->version(past->reader, part->type, part->id, &part->version);
@@ -251,16 +299,18 @@ static int plan_parts(struct gs_rollback_set *set, const struct gs_past *past, b
     }
     for (uint32_t i = 0; error == 0 && i < set->count; i++) {
         struct gs_rollback_part *part = set->parts[i];
-        const int code = plan_part(part, past, set->keeps_timers);
+        const int code = plan_part(set, part, past);
         if (code != 0 && part->obstacle.code != code) {
             gs_problem_set(&part->obstacle, code, NULL, "%s", gs_fault_info(code).title);
         }
         part->obstacle.code = code;
-        if (code != 0 && (!is_dry_run || gs_fault_info(code).status >= 500)) {
+        if (code != 0 && (!set->is_dry_run || gs_fault_info(code).status >= 500)) {
             error = gs_problem_set(problem, code, "/events", "%.*s/%.*s: %s", (int)part->type.length,
                                    (const char *)part->type.bytes, (int)part->id.length, (const char *)part->id.bytes,
                                    part->obstacle.detail);
         }
+        note_fates(set, goal, &part->plan);
+        error = error != 0 ? error : keep_part(set, part, &states, problem);
     }
     return error;
 }
@@ -268,30 +318,16 @@ static int plan_parts(struct gs_rollback_set *set, const struct gs_past *past, b
 static void list_canceled(struct gs_rollback_set *set, const struct gs_rollback_goal *goal) {
     set->canceled_count = set->confirmed_count = 0;
     for (uint32_t i = 0; i < goal->event_count; i++) {
-        const struct gs_rollback_event *named = &goal->events[i];
-        bool is_canceled = false;
-        bool is_confirmed = false;
-        for (uint32_t j = 0; !is_canceled && j < set->count; j++) {
-            const struct gs_rollback_plan *plan = &set->parts[j]->plan;
-            for (uint32_t k = 0; !is_canceled && k < plan->count; k++) {
-                is_canceled =
-                    plan->cancelled[k].seq == named->seq && gs_origin_equal(&plan->cancelled[k].origin, &named->origin);
-            }
-            for (uint32_t k = 0; !is_confirmed && plan->count > 0 && k < plan->confirmed_count; k++) {
-                is_confirmed =
-                    plan->confirmed[k].seq == named->seq && gs_origin_equal(&plan->confirmed[k].origin, &named->origin);
-            }
-        }
-        if (is_canceled) {
-            set->canceled[set->canceled_count++] = *named;
-        } else if (is_confirmed) {
-            set->confirmed[set->confirmed_count++] = *named;
+        if ((set->fates[i] & CANCELED) != 0) {
+            set->canceled[set->canceled_count++] = goal->events[i];
+        } else if (set->fates[i] != 0) {
+            set->confirmed[set->confirmed_count++] = goal->events[i];
         }
     }
 }
 
 int gs_rollback_set_plan(struct gs_rollback_set *set, const struct gs_past *past, const struct gs_rollback_goal *goal,
-                         bool is_dry_run, struct gs_problem *problem) {
+                         struct gs_problem *problem) {
     struct gs_past_records records = {0};
     struct gs_past cached = *past;
     cached.records = &records;
@@ -300,9 +336,10 @@ int gs_rollback_set_plan(struct gs_rollback_set *set, const struct gs_past *past
         set->keeps_timers = goal->keeps_timers;
         set->canceled = gs_arena_alloc(&set->arena, (2 * goal->event_count + 1) * sizeof *set->canceled);
         set->confirmed = set->canceled != NULL ? set->canceled + goal->event_count : NULL;
-        error = set->canceled != NULL ? find_parts(set, &cached, goal, problem) : GS_ENOMEM;
+        set->fates = gs_arena_alloc(&set->arena, goal->event_count + (size_t)1);
+        error = set->canceled != NULL && set->fates != NULL ? find_parts(set, &cached, goal, problem) : GS_ENOMEM;
     }
-    error = error != 0 ? error : plan_parts(set, &cached, is_dry_run, problem);
+    error = error != 0 ? error : plan_parts(set, &cached, goal, problem);
     if (error == 0) {
         list_canceled(set, goal);
     }

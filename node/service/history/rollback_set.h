@@ -16,7 +16,7 @@ struct gs_rollback_part {
     struct gs_problem obstacle; /* why its events cannot be canceled; the code is 0 if no reason is known */
 };
 
-/* Zero-initialize it, and free it with gs_rollback_set_close. It owns all that it refers to. */
+/* Zero-initialize it, and free it with gs_rollback_set_close. It owns all that it refers to, and must not move. */
 struct gs_rollback_set {
     struct gs_arena arena;
     struct gs_rollback_part **parts;
@@ -24,7 +24,14 @@ struct gs_rollback_set {
     struct gs_rollback_event *canceled;  /* the named events that are still in effect on some aggregate */
     struct gs_rollback_event *confirmed; /* the other named events of the aggregates that the rollback changes */
     uint32_t canceled_count, confirmed_count;
+    uint8_t *fates; /* for each named event, what the plans so far do with it */
     bool keeps_timers;
+    /* The caller sets these before the first plan. The differences of all aggregates of a dry run share
+     * `difference_bytes` equally. With 0 none are listed, and with SIZE_MAX all. */
+    bool is_dry_run;
+    size_t difference_bytes;
+    struct gs_buffer described; /* the JSON items of a dry run's parts, whose plans are freed one by one */
+    struct gs_memory memory;    /* counts the arenas of the plans */
 };
 
 /* A disk step calls these before it borrows a history reader for a set, and after it has returned it. The first blocks
@@ -35,9 +42,10 @@ void gs_rollback_set_end_turn(void);
 
 /* Makes the plans for the events of `goal`, or updates them after a version conflict. An obstacle is the error of the
  * call, except in a dry run, which records the obstacles of all parts. The other errors are GS_ENOTFOUND or GS_EGONE
- * for a missing event, GS_EINVAL for an internal one, GS_ETOOBIG for too many aggregates, and those of the store. */
+ * for a missing event, GS_EINVAL for an internal one, GS_ETOOBIG for too many aggregates or too much memory, and those
+ * of the store. */
 int gs_rollback_set_plan(struct gs_rollback_set *set, const struct gs_past *past, const struct gs_rollback_goal *goal,
-                         bool is_dry_run, struct gs_problem *problem);
+                         struct gs_problem *problem);
 /* After a version conflict, returns true if the plans still hold, and none of the new events can depend on the canceled
  * ones. */
 bool gs_rollback_set_spares_new_events(struct gs_rollback_set *set, const struct gs_past *past);
@@ -45,10 +53,11 @@ void gs_rollback_set_close(struct gs_rollback_set *set);
 
 /* Appends the detached map of the event, as gs_rollback_write_data does for one plan. */
 void gs_rollback_set_write_data(const struct gs_rollback_set *set, struct gs_slice reason, struct gs_buffer *out);
-/* Appends the JSON members "canceled" and "aggregates". In a dry run, the differences of all aggregates share
- * `difference_bytes` equally. With 0 none are listed, and with SIZE_MAX all. */
-int gs_rollback_set_write_json(const struct gs_rollback_set *set, bool is_dry_run, size_t difference_bytes,
+/* Appends the part as an item of "aggregates", unless there is nothing to report. */
+int gs_rollback_set_write_part(const struct gs_rollback_set *set, const struct gs_rollback_part *part,
                                struct gs_buffer *out);
+/* Appends the JSON members "canceled" and "aggregates". */
+int gs_rollback_set_write_json(const struct gs_rollback_set *set, struct gs_buffer *out);
 /* Appends the same members for a stored rollback, without the notes of its plans. `event` is NULL if it is gone. */
 void gs_rollback_set_write_stored(const struct gs_event *event, struct gs_buffer *out);
 

@@ -126,9 +126,14 @@ static int write_counters(const struct gs_rollback_plan *plan, struct gs_buffer 
     return error;
 }
 
-static int write_part(const struct gs_rollback_part *part, bool is_dry_run, size_t difference_bytes,
-                      struct gs_buffer *out) {
+int gs_rollback_set_write_part(const struct gs_rollback_set *set, const struct gs_rollback_part *part,
+                               struct gs_buffer *out) {
     static const char *const notes[] = {"keptSeasons", "uncertain"};
+    if (part->plan.count == 0 && part->obstacle.code == 0) {
+        return 0;
+    }
+    const bool is_dry_run = set->is_dry_run;
+    const size_t difference_bytes = set->difference_bytes == SIZE_MAX ? SIZE_MAX : set->difference_bytes / set->count;
     struct gs_buffer buffer = {0};
     const struct gs_slice data = data_of(part, &buffer);
     gs_json_object(out, NULL);
@@ -153,16 +158,13 @@ static int write_part(const struct gs_rollback_part *part, bool is_dry_run, size
     return error;
 }
 
-int gs_rollback_set_write_json(const struct gs_rollback_set *set, bool is_dry_run, size_t difference_bytes,
-                               struct gs_buffer *out) {
+int gs_rollback_set_write_json(const struct gs_rollback_set *set, struct gs_buffer *out) {
     int error = 0;
     gs_json_uint(out, "canceled", set->canceled_count);
     gs_json_array(out, "aggregates");
-    for (uint32_t i = 0; error == 0 && i < set->count; i++) {
-        if (set->parts[i]->plan.count > 0 || set->parts[i]->obstacle.code != 0) {
-            const size_t share = difference_bytes == SIZE_MAX ? SIZE_MAX : difference_bytes / set->count;
-            error = write_part(set->parts[i], is_dry_run, share, out);
-        }
+    gs_buffer_append(out, set->described.bytes, set->described.length);
+    for (uint32_t i = 0; error == 0 && !set->is_dry_run && i < set->count; i++) {
+        error = gs_rollback_set_write_part(set, set->parts[i], out);
     }
     gs_json_end_array(out);
     return error != 0 ? error : out->failed;

@@ -8,6 +8,7 @@
 #include "node/service/state/writing.h"
 
 #include "node/model/command.h"
+#include "node/store/cache_budget.h"
 
 #include <globalstate/json_document.h>
 
@@ -86,9 +87,20 @@ static void write_items(const struct gs_command *command, struct gs_buffer *out)
 }
 
 static int answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    (void)fault;
+    const struct gs_command *command = request->state;
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < command->request.read.count; i++) {
+        bytes += command->result.read.views[i] != NULL ? command->result.read.views[i]->json.length : 0;
+    }
+    if (command->request.read.count > 1 && !gs_cache_budget_admits(0, bytes)) {
+        return gs_problem_set(
+            &fault->problem, GS_ETOOBIG, "/aggregates",
+            "the states have %zu MiB, which do not fit into the memory budget (GS_MEMORY_BYTES): read "
+            "fewer aggregates",
+            bytes >> 20);
+    }
     response->status = 200;
-    write_items(request->state, &response->body);
+    write_items(command, &response->body);
     return 0;
 }
 

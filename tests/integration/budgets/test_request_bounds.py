@@ -1,0 +1,98 @@
+"""One request neither holds the core nor exceeds the memory budget. The tests count bytes and loads, not time.
+
+usage: test_request_bounds.py GLOBALSTATE
+"""
+import pathlib
+import sys
+import unittest
+from typing import Any
+
+from support.builders import assign, event, increment, op, patch
+from support.cluster import Cluster, token, wait_for
+
+PROGRAM = sys.argv.pop(1)
+SANITIZED = any(name in pathlib.Path(PROGRAM).read_bytes() for name in (b"libasan", b"libtsan"))
+MINIMAL = {"Prefer": "return=minimal"}
+BUDGET = 64 << 20
+
+
+class RequestBounds(unittest.TestCase):
+    def setUp(self) -> None:
+        cluster = Cluster(PROGRAM, regions=["eu-west"], GS_MEMORY_BYTES=str(BUDGET), GS_QUEUE_TARGET="0")
+        self.node = self.enterContext(cluster)["eu-west"]
+
+    def call(self, *request: Any, bearer: Any = None) -> Any:
+        client = self.node.client(bearer, timeout=120)
+        self.addCleanup(client.close)
+        return client.call(*request)
+
+    def write(self, aggregate: str, *ops: Any) -> str:
+        response = self.call("POST", "/events", event(aggregate, *ops))
+        self.assertEqual(response.status, 201, response)
+        return str(response.json["eventId"])
+
+    def restart(self) -> None:
+        self.node.stop()
+        pathlib.Path(self.node.directory, "data", "notes", "warm.note").unlink(missing_ok=True)
+        self.node.start()
+
+    def check_peak(self) -> None:
+        status = pathlib.Path(f"/proc/{self.node.process.pid}/status").read_text()
+        if not SANITIZED:
+            self.assertLess(int(status.split("VmHWM:")[1].split()[0]) * 1024, 1.5 * BUDGET)
+
+    def check_too_large(self, response: Any, cause: str) -> None:
+        self.assertEqual((response.status, response.json["code"]), (422, "too_large"), response)
+        self.assertIn(cause, response.json["detail"])
+
+    def test_a_rollback_of_many_large_aggregates(self) -> None:
+        ids = []
+        for number in range(32):
+            self.write(f"warehouse/{number}", assign("/items", {f"k{key}": "v" * 40 for key in range(2000)}))
+            ids.append(self.write(f"warehouse/{number}", op("unset", "/items")))
+        self.restart()
+        preview = self.call("POST", "/rollback?dryRun=true&consequences=false", {"events": ids}).json
+        self.assertEqual((preview["canceled"], len(preview["aggregates"])), (32, 32))
+        self.check_too_large(self.call("POST", "/rollback?consequences=false", {"events": ids}), "memory budget")
+        self.check_peak()
+        self.assertEqual(self.call("POST", "/rollback?consequences=false", {"events": ids[:1]}).json["canceled"], 1)
+
+    def test_a_read_that_repeats_a_large_aggregate(self) -> None:
+        self.write("page/a", assign("/text", "x" * 500_000))
+        key = {"type": "page", "id": "a"}
+        self.check_too_large(self.call("POST", "/state/read", {"aggregates": [key] * 1000}), "memory budget")
+        self.assertEqual(len(self.call("POST", "/state/read", {"aggregates": [key] * 10}).json["items"]), 10)
+        self.check_peak()
+
+    def test_a_list_loads_only_what_fits(self) -> None:
+        names = [f"{number:03}" for number in range(200)]
+        for name in names:
+            self.write("page/" + name, assign("/text", name * 100_000), increment("/reads"))
+        self.restart()
+        pages = [self.call("GET", "/state/page?limit=1000&fields=/reads").json]
+        self.assertLess(len(pages[0]["items"]), len(names))
+        while pages[-1]["next"] is not None:
+            pages.append(self.call("GET", "/state/page?limit=1000&fields=/reads&cursor=" + pages[-1]["next"]).json)
+        self.assertEqual([item["aggregateId"] for page in pages for item in page["items"]], names)
+
+    def test_a_player_replaces_a_shared_map_repeatedly(self) -> None:
+        access = {"read": ["*"], "write": {"/map": {"who": ["/members"], "ops": ["set"]}}}
+        schema = {"fields": {"/map": {"type": "map"}, "/members": {"type": "set"}}, "access": access}
+        wait_for("the schema", lambda: self.call("PUT", "/schema/room", schema).status == 200)
+        self.write("room/a", assign("/map", {f"k{key}": 1 for key in range(2000)}), assign("/members", ["ada", "bob"]))
+        ops = [assign("/map", {"a": 1})]
+        self.check_too_large(self.call("PATCH", "/state/room/a", patch(*ops * 200), bearer=token("ada", "player")),
+                             "too often")
+        accepted = self.call("PATCH", "/state/room/a", patch(*ops * 50), bearer=token("bob", "player"))
+        self.assertEqual(accepted.status, 200, accepted)
+
+    def test_the_checks_of_an_atomic_batch(self) -> None:
+        check = "function check() local s = 0 for i = 1, 45000 do s = s + i end end"
+        self.assertEqual(self.call("PUT", "/schema/costly", {"check": check}).status, 200)
+        events = [event("costly/a", increment("/n"))] * 1000
+        self.check_too_large(self.call("POST", "/events", {"events": events, "atomic": True}), "steps")
+        self.assertEqual(self.call("GET", "/state/costly/a").status, 404)
+
+
+if __name__ == "__main__":
+    unittest.main()
