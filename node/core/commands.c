@@ -16,6 +16,7 @@
 #include "node/core/home/home.h"
 #include "node/core/index/indexes.h"
 #include "node/core/jobs/jobs.h"
+#include "node/core/log/congestion.h"
 #include "node/core/log/group.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
@@ -31,6 +32,10 @@
 enum { STEP_EVENTS_MAX = 256 /* limits the events of the commands in one step, so that a commit can start */ };
 
 int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    if (command->deadline_mono_ms != 0 && core->mono_ms >= command->deadline_mono_ms) {
+        command->error = gs_command_shed(command);
+        return gs_update_answer(update, command);
+    }
     switch (command->kind) {
     case GS_COMMAND_WRITE:
         return gs_write_submit(core, command, update);
@@ -145,13 +150,14 @@ int gs_commands_loaded(struct gs_core *core, const struct gs_core_event *event, 
 }
 
 int gs_commands_tick(struct gs_core *core, struct gs_update *update) {
-    if ((core->cold->retry_mono_ms == 0 || core->mono_ms < core->cold->retry_mono_ms) &&
-        core->mono_ms < gs_waits_due(core->waits, GS_LINE_LOCAL)) {
-        return 0;
+    int error = gs_congestion_resumes(core) ? gs_backlog_drain(core, update) : 0;
+    if (error != 0 || ((core->cold->retry_mono_ms == 0 || core->mono_ms < core->cold->retry_mono_ms) &&
+                       core->mono_ms < gs_waits_due(core->waits, GS_LINE_LOCAL))) {
+        return error;
     }
     core->cold->retry_mono_ms = 0;
     core->cold->arrivals++;
-    int error = gs_waits_retry(core, GS_LINE_LOCAL, resume, update);
+    error = gs_waits_retry(core, GS_LINE_LOCAL, resume, update);
     return error != 0 ? error : gs_causal_retry(core);
 }
 

@@ -457,21 +457,23 @@ struct gs_core_stats {
     uint64_t import_waiting;    /* now, events that are still to be */
     uint64_t import_refused;    /* now, those of them that could not be */
     uint64_t commits;
-    uint64_t requests_known;     /* now, idempotency keys that are remembered */
-    uint64_t conflicts_known;    /* now, in the ledger */
-    uint64_t keep_behind;        /* now, changes that a start would have to replay at most */
-    uint64_t conflicts;          /* recorded in the ledger, those of recovery included */
-    uint64_t aggregates;         /* now */
-    uint64_t aggregate_bytes;    /* now, of those in memory */
-    uint64_t cold;               /* now, aggregates whose state is not in memory */
-    uint64_t cold_left;          /* states that went out of it, … */
-    uint64_t cold_loaded;        /* … and that came back; … */
-    uint64_t cold_fetched;       /* … of these, so many while everything else waited */
-    uint64_t cold_failed;        /* loads that brought nothing */
-    uint64_t index_bytes;        /* now, of the indexes of types (node/core/index) */
-    uint64_t volatiles;          /* now, volatile aggregates, deleted ones for a while included (volatile.h) */
-    uint64_t volatile_bytes;     /* now */
-    uint64_t volatiles_refused;  /* states of other regions that were not taken */
+    uint64_t requests_known;        /* now, idempotency keys that are remembered */
+    uint64_t conflicts_known;       /* now, in the ledger */
+    uint64_t keep_behind;           /* now, changes that a start would have to replay at most */
+    uint64_t conflicts;             /* recorded in the ledger, those of recovery included */
+    uint64_t aggregates;            /* now */
+    uint64_t aggregate_bytes;       /* now, of those in memory */
+    uint64_t cold;                  /* now, aggregates whose state is not in memory */
+    uint64_t cold_left;             /* states that went out of it, … */
+    uint64_t cold_loaded;           /* … and that came back; … */
+    uint64_t cold_fetched;          /* … of these, so many while everything else waited */
+    uint64_t cold_failed;           /* loads that brought nothing */
+    uint64_t index_bytes;           /* now, of the indexes of types (node/core/index) */
+    uint64_t volatiles;             /* now, volatile aggregates, deleted ones for a while included (volatile.h) */
+    uint64_t volatile_bytes;        /* now */
+    uint64_t volatiles_refused;     /* states of other regions that were not taken */
+    uint64_t commit_ms, backlog_ms; /* what a new write is expected to wait for (node/core/log/congestion.h) */
+    bool is_store_slow;
     bool is_draining;            /* now: this region is drained (node/core/drain/drain.h) */
     uint64_t drained_regions;    /* now, including this one */
     uint64_t homes_came;         /* homes of aggregates that other regions gave to this one, … */

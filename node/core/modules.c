@@ -27,6 +27,7 @@
 #include "node/core/jobs/damage_wait.h"
 #include "node/core/jobs/jobs.h"
 #include "node/core/log/base.h"
+#include "node/core/log/congestion.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
 #include "node/core/log/sharing.h"
@@ -57,6 +58,7 @@
 #include "node/core/turns/turns.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/waits/confirmations.h"
+#include "node/core/waits/deadlines.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/spend.h"
 
@@ -111,7 +113,8 @@ static const struct module modules[] = {
     {.tick = gs_closing_tick, .deadline = gs_closing_deadline, .close = gs_closing_close},
     {.tick = gs_spend_tick, .deadline = gs_spend_deadline, .close = gs_spend_close},
     {.tick = gs_expiry_tick, .deadline = gs_expiry_deadline, .close = gs_expiry_close},
-    {.tick = gs_commands_tick},
+    {.tick = gs_waits_shed, .deadline = gs_deadlines_next},
+    {.tick = gs_commands_tick, .deadline = gs_congestion_deadline},
     {.tick = gs_clocks_tick},
     {.tick = gs_forms_tick},
     {.tick = gs_keepers_tick, .deadline = gs_keepers_deadline},

@@ -1,6 +1,7 @@
 #include "node/history/pool.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/queue_delay.h"
 #include "node/history/fed_reader.h"
 #include "node/history/pool_renewal.h"
 #include "node/store/outage.h"
@@ -144,11 +145,13 @@ static bool is_past(const struct timespec *deadline) {
 static int take(struct gs_history_pool *pool, const struct timespec *deadline, struct gs_history_reader **ret_reader) {
     int error = 0;
     pthread_mutex_lock(&pool->lock);
-    uint64_t now_ms = gs_mono_ms();
+    const uint64_t begun_ms = gs_mono_ms();
+    uint64_t now_ms = begun_ms;
     while (error == 0 && pool->attached && pool->idle_count == 0 && !gs_breaker_refuses(&pool->breaker, now_ms)) {
         error = pthread_cond_timedwait(&pool->returned, &pool->lock, deadline);
         now_ms = gs_mono_ms();
     }
+    gs_queue_delay_note(GS_QUEUE_HISTORY, begun_ms, now_ms);
     if (!pool->attached) {
         error = GS_ESTORE;
     } else if (error != 0) {

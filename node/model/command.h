@@ -72,6 +72,9 @@ struct gs_command {
      * state can wait. */
     uint32_t wait_ms;
     uint32_t waits_max; /* the command does not wait for other regions if this many commands already do */
+    /* When the client needs the result, or 0. A command that cannot meet it is shed (node/core/waits/deadlines.h). */
+    uint64_t deadline_mono_ms;
+    bool is_shed; /* a GS_EOVERLOADED of the command or of its writes is caused by load, and not by a fault */
 
     /* 0, or the reason why the whole command failed. Any kind can fail with GS_EOVERLOADED, GS_ESTORE, GS_ESHUTDOWN,
      * GS_ENOMEM or GS_EBUSY (the node is starting). */
@@ -133,6 +136,12 @@ struct gs_command {
 
 /* Asserts that a command has the expected kind. Use it in functions that receive a command from another module. */
 #define GS_ASSERT_KIND(command, expected) GS_ASSERT((command)->kind == (expected))
+
+/* Records that the command is rejected because of load, and returns GS_EOVERLOADED. */
+static inline int gs_command_shed(struct gs_command *command) {
+    command->is_shed = true;
+    return GS_EOVERLOADED;
+}
 
 /* Allocates a command of this kind, with all other members zero. Returns NULL when out of memory. */
 struct gs_command *gs_command_new(enum gs_command_kind kind);

@@ -182,6 +182,7 @@ service_lib = static_library(
     'pipeline/outbox.c',
     'pipeline/pipeline.c',
     'request/body_names.c',
+    'request/deadline.c',
     'request/disk_pool.c',
     'request/encoding.c',
     'request/event_stream.c',

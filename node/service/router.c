@@ -14,6 +14,7 @@
 #include "node/service/access/shard_guard.h"
 #include "node/service/admin/development.h"
 #include "node/service/history/erasure.h"
+#include "node/service/request/deadline.h"
 #include "node/service/request/encoding.h"
 #include "node/service/request/fields.h"
 #include "node/service/request/outline.h"
@@ -143,7 +144,8 @@ static int shape_response(struct gs_request *request, struct gs_response *respon
 }
 
 static int guard_and_handle(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    int error = gs_shard_guard(request, fault);
+    int error = gs_deadline_begin_handler(request);
+    error = error != 0 ? error : gs_shard_guard(request, fault);
     error = error != 0 ? error : gs_route_check_erased(request, fault);
     if (error == GS_EERASED && gs_retry_is_possible(request)) { /* it is rejected after the lookup of its key */
         *fault = (struct gs_fault){0};
@@ -208,7 +210,7 @@ static int admit(struct gs_request *request, struct gs_response *response, struc
     }
     if (error == 0 && (route->scopes & WRITES) != 0 && !gs_request_is_pipelined(request) &&
         gs_gateway_is_overloaded(request->service->gateway)) {
-        error = gs_fault_set(fault, GS_EOVERLOADED);
+        error = gs_request_shed(request, NULL);
     }
     if (error != 0) {
         return error;

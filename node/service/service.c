@@ -14,6 +14,7 @@
 #include "node/service/actions/rejections.h"
 #include "node/service/admin/development.h"
 #include "node/service/context.h"
+#include "node/service/request/deadline.h"
 #include "node/service/request/encoding.h"
 #include "node/service/request/problem.h"
 #include "node/service/router.h"
@@ -233,6 +234,7 @@ static void finish(struct gs_request *request, int error) {
         request->fault = (struct gs_fault){0};
     } else if (error != 0) {
         gs_retry_correct_fault(request);
+        gs_request_mark_load(request, &request->fault);
         gs_fault_respond(request, &request->fault, &request->response);
         gs_router_write_allow(request);
         gs_token_report_denial(request);
@@ -262,6 +264,7 @@ enum gs_request_status gs_service_submit(struct gs_service *service, struct gs_c
                                          struct gs_request *request, struct gs_completion completion) {
     GS_ASSERT(completion.wake != NULL);
     attach(service, caller, request);
+    gs_deadline_read(request);
     request->steps.completion = completion;
     atomic_fetch_add_explicit(&service->metrics.under_way, 1, memory_order_relaxed);
     gs_step_push(request, gs_router_dispatch);

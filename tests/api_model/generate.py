@@ -104,6 +104,8 @@ class Draws:
             options["borrows"] = True
         if self.release >= (0, 4) and rng.random() < 0.12:
             return self.call(key, region, **options)
+        if self.release >= (0, 8) and self.count % 4 == 1:
+            options["deadline"] = (0, 2, 3, 5, 60_000)[self.count % 5]  # milliseconds; the small ones race the write
         if chance < 0.8 and rng.random() < 0.15:
             options["once"] = f"daily-{rng.randint(1, 3)}"
         if chance < 0.3:

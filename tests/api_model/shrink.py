@@ -11,7 +11,8 @@ from session import Step
 
 Script = list[Step]
 CANDIDATES_PER_ROUND = 8
-OPTIONS = ("keyed", "base", "ifMatch", "ifAbsent", "versionOffset", "fields", "holds", "byTime", "descending", "via")
+OPTIONS = ("keyed", "base", "ifMatch", "ifAbsent", "versionOffset", "fields", "holds", "byTime", "descending", "via",
+           "deadline")
 
 
 def without_steps(script: Script, size: int) -> Iterator[Script]:

@@ -38,6 +38,8 @@ class Write:
         # Homes and rights remain available while a drained or suspended region is stopped.
         self.reaches_all = self.world.is_linked or session.regions.drained is not None or session.regions.is_suspended
         self.headers = {"Wait": str(LINKED_WAIT_MS if self.reaches_all else SEPARATED_WAIT_MS)}
+        if "deadline" in step:  # only for the first attempt, whose rejection must leave no trace
+            self.headers["Prefer"] = f"deadline={step['deadline']}"
         if step.get("keyed"):
             self.headers["Idempotency-Key"] = f"key-{session.serial}-{step['n']}"
         self.members: dict[str, Any] = {}  # of the body, beside the operations
@@ -203,6 +205,8 @@ class Write:
 
         def is_transient(answer: Answer) -> bool:
             code = code_of(answer)
+            if self.headers.pop("Prefer", None) == "deadline=0" and answer.status < 400:
+                raise Difference("write: applied after its deadline", text(self.step))
             if code == "insufficient_rights":  # a loaded machine can make a linked region look unreachable
                 return answer.json.get("reason") == "unreachable" and not self.may_lack_rights
             if code == "overloaded" and is_unconfirmed:

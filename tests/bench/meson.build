@@ -10,6 +10,7 @@ executable('insight_bench', files('insight_bench.c'), dependencies: [insight, te
 executable('cache_bench', files('cache_bench.c'), dependencies: [runtime], include_directories: root_include)
 executable('keys_bench', files('keys_bench.c'), dependencies: [runtime], include_directories: root_include)
 executable('frozen_client', 'frozen_client.c', dependencies: client)
+executable('peak_client', 'peak_client.c', dependencies: client)
 
 test('sizing', python3, args: [files('sizing.py'), '--check'], suite: 'tidy')
 

@@ -20,7 +20,7 @@ packages_ensure postgres >&2
 packages_ensure tls >&2
 if [[ -n $program$load ]]; then
     [[ -f $build/build.ninja ]] || meson setup "$build" "$root" >&2
-    meson compile -C "$build" ${program:+"$program"} ${load:+"$load" keys_bench wan_router} >&2
+    meson compile -C "$build" ${program:+"$program"} ${load:+"$load" keys_bench peak_client wan_router} >&2
 fi
 exec "$root/tests/python" "$root/tests/bench/benchmark.py" --program "$build/node/cli/globalstate" \
     --load "$build/tests/bench/load" "$@"

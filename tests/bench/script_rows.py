@@ -85,6 +85,13 @@ def suspension(stage: Stage) -> str:
     return markdown([f"{players:,} small players", "pause", "return"], *rows)
 
 
+def peak(stage: Stage) -> str:
+    lines = script(stage, "peak", Path(stage.options.load).with_name("peak_client")).splitlines()[-2:]
+    names = ["capacity", "uncertain", "useful", "requests", "recovery", "fenced"]
+    return markdown(["limit", *names], *([title, *(re.findall(f"{name} ([^,]+)", line)[0] for name in names)]
+                                         for title, line in zip(("slow databases", "0.1 cores per node"), lines)))
+
+
 def rollback_table(stage: Stage, titles: dict[str, str], *flags: object) -> str:
     players = max(10, stage.scaled(10_000))
     result = json.loads(script(stage, "rollback", stage.options.load, "--players", players, "--rate",
@@ -169,4 +176,4 @@ def old_keys(stage: Stage) -> str:
 
 SCRIPTS: dict[str, Measurement] = {"shards": shards, "storage": storage, "cache": cache, "old-keys": old_keys,
                                    "traffic": traffic, "latency": latency, "rollback": rollback, "large": large,
-                                   "failover": failover, "suspension": suspension, "market": market}
+                                   "failover": failover, "suspension": suspension, "market": market, "peak": peak}

@@ -139,6 +139,7 @@ process_tests = [
   ['policy', files('fronts/test_policy.py'), [], 240],
   ['players', files('access/test_players.py'), [], 240],
   ['players_model', files('access/test_players_model.py'), [], 240],
+  ['deadlines', files('fronts/test_deadlines.py'), [], 240],
   ['departures', files('fronts/test_departures.py'), [], 240],
   ['bases', files('api/test_bases.py'), [], 180],
   ['linearizable', files('api/test_linearizable.py'), [], 120],

@@ -421,6 +421,16 @@ bool gs_gateway_is_overloaded(struct gs_gateway *gateway) {
     return false;
 }
 
+bool gs_gateway_has_room(struct gs_gateway *gateway) {
+    (void)gateway;
+    return true;
+}
+
+uint32_t gs_gateway_note_rejection(struct gs_gateway *gateway) {
+    (void)gateway;
+    return 250;
+}
+
 void gs_gateway_set_front_queue(struct gs_gateway *gateway, uint64_t since_ms) {
     (void)gateway;
     (void)since_ms;

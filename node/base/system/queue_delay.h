@@ -1,4 +1,4 @@
-/* Tracks how long requests wait in the node's queues, for the metric gs_queue_delay_seconds and the health condition
+/* Tracks how long work waits in each of the node's queues, for the metrics and for the health condition
  * `overloaded`. The state is process-wide. All times are those of gs_mono_ms.
  *
  * A request that is still in its socket has no arrival time. A *probe* stands in for it: an event that a loop sends to
@@ -10,7 +10,23 @@
 #include <sys/queue.h>
 #include <uv.h>
 
+enum gs_queue {
+    GS_QUEUE_HTTP,      /* sockets, request slots and workers */
+    GS_QUEUE_WEBSOCKET, /* sockets, and commands that the gateway has not accepted */
+    GS_QUEUE_CORE,      /* commands, including their wait for Lua, for evicted states and for their commit */
+    GS_QUEUE_DISK,      /* the threads for steps that block */
+    GS_QUEUE_HISTORY,   /* the readers of the store */
+    /* No request waits directly in the following queues. */
+    GS_QUEUE_STORE,       /* the next commit, which also has the batches of peers */
+    GS_QUEUE_REPLICATION, /* the messages of peers, which wait for the core's loop */
+    GS_QUEUE_LIVE,        /* changes for live queries */
+    GS_QUEUE_AUDIT,
+    GS_QUEUE_COUNT,
+    GS_REQUEST_QUEUE_COUNT = GS_QUEUE_STORE
+};
+
 struct gs_queue_probe {
+    enum gs_queue queue;
     uv_prepare_t before_poll;
     uv_async_t event;
     uint64_t due_ms;          /* by the loop's clock */
@@ -18,13 +34,15 @@ struct gs_queue_probe {
     LIST_ENTRY(gs_queue_probe) link;
 };
 
-/* Records that a request has been queued since `since_ms`, unless that is 0. Any thread may call it. */
-void gs_queue_delay_note(uint64_t since_ms, uint64_t now_ms);
+/* Returns the queue's label in the metrics. */
+const char *gs_queue_name(enum gs_queue queue);
+/* Records that work has been queued since `since_ms`, unless that is 0. Any thread may call it. */
+void gs_queue_delay_note(enum gs_queue queue, uint64_t since_ms, uint64_t now_ms);
 /* Returns the longest wait of this second and the previous one, including the probes that are still waiting. */
-uint64_t gs_queue_delay_ms(uint64_t now_ms);
+uint64_t gs_queue_delay_ms(enum gs_queue queue, uint64_t now_ms);
 
 /* Starts to measure a loop. After gs_queue_probe_close, the loop must run once more before the probe is freed. */
-void gs_queue_probe_open(struct gs_queue_probe *probe, uv_loop_t *loop);
+void gs_queue_probe_open(struct gs_queue_probe *probe, enum gs_queue queue, uv_loop_t *loop);
 void gs_queue_probe_close(struct gs_queue_probe *probe);
 
 #endif

@@ -3,6 +3,7 @@
 #include "node/core/closing/lease.h"
 #include "node/core/closing/private.h"
 #include "node/core/closing/suspension.h"
+#include "node/core/log/congestion.h"
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 
@@ -89,12 +90,21 @@ bool gs_failure_take_notice(const struct gs_core *core, struct gs_peer_state *pe
     return is_notice;
 }
 
+/* A slow store still completes commits, so it counts as failed only while the other regions are a better choice. */
+static bool has_store_failed(const struct gs_core *core) {
+    bool is_slow = gs_congestion_is_store_slow(core) && gs_relay_peer_count(core) > 0;
+    for (uint32_t i = 0; is_slow && i < gs_relay_peer_count(core); i++) {
+        is_slow = find_failed(core, &gs_relay_peer_at(core, i)->key) == NULL;
+    }
+    return is_slow || core->mode.store_away || core->closings->has_failed_probe;
+}
+
 /* Updates the record, and returns the notice that follows from it. */
 static struct gs_lease_word review(struct gs_core *core) {
     struct gs_failure *failure = &core->closings->failure;
-    const enum gs_failure_cause cause = core->mode.store_away || core->closings->has_failed_probe ? GS_FAILURE_STORE
-                                        : gs_clocks_are_off(core)                                 ? GS_FAILURE_CLOCK
-                                                                                                  : GS_FAILURE_NONE;
+    const enum gs_failure_cause cause = has_store_failed(core)    ? GS_FAILURE_STORE
+                                        : gs_clocks_are_off(core) ? GS_FAILURE_CLOCK
+                                                                  : GS_FAILURE_NONE;
     const bool is_lasting = failure->begun_mono_ms != 0 && core->mono_ms - failure->begun_mono_ms >= period_ms(core);
     failure->has_lasted = failure->has_lasted || is_lasting;
     if (cause != GS_FAILURE_NONE) {

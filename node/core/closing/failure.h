@@ -1,4 +1,5 @@
-/* A region that runs but cannot write has *failed*, and can be suspended like an unreachable one (suspension.h).
+/* A region that runs but cannot write has *failed*, and can be suspended like an unreachable one (suspension.h). That
+ * includes a region whose store is so slow that it serves almost nobody (log/congestion.h).
  *
  * Such a region requests no lease (lease.h), and sends its peers a *notice* twice a second. The failure is *lasting*
  * once it has gone on for the region's period, or for 2.5 s if it has none. Only a lasting failure starts a suspension

@@ -4,6 +4,7 @@
 #include "node/core/closing/earlier_votes.h"
 #include "node/core/closing/private.h"
 #include "node/core/closing/suspension.h"
+#include "node/core/log/congestion.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/joining.h"
@@ -222,9 +223,12 @@ int gs_peer_lease_message(struct gs_core *core, struct gs_peer_state *peer, cons
                           struct gs_update *update) {
     struct gs_peer_lease *lease = &core->closings->lease;
     if (!word->asks) {
-        if (gs_origin_equal(&word->origin, &core->origins.self->origin) &&
-            word->until_mono_ms >= lease->granted.until_mono_ms &&
-            word->until_mono_ms <= core->mono_ms + duration_ms(core)) {
+        const bool is_valid = gs_origin_equal(&word->origin, &core->origins.self->origin) &&
+                              word->until_mono_ms <= core->mono_ms + duration_ms(core);
+        if (is_valid && word->until_mono_ms > duration_ms(core)) {
+            peer->granted_mono_ms = word->until_mono_ms - duration_ms(core);
+        }
+        if (is_valid && word->until_mono_ms >= lease->granted.until_mono_ms) {
             lease->granted = *word;
             lease->is_lifted = lease->is_lifted && !gs_peer_lease_is_held(core);
         }
@@ -243,6 +247,22 @@ int gs_peer_lease_message(struct gs_core *core, struct gs_peer_state *peer, cons
     return error != 0 ? error : grant(core, peer, update);
 }
 
+/* A peer's lag is the age of the last request that it has granted. A peer that cannot write does not count. */
+static void report_lags(struct gs_core *core) {
+    uint64_t least_ms = UINT64_MAX;
+    uint64_t most_ms = 0;
+    for (uint32_t i = 0; gs_peer_lease_is_held(core) && i < gs_relay_peer_count(core); i++) {
+        const struct gs_peer_state *peer = gs_relay_peer_at(core, i);
+        if (peer->granted_mono_ms != 0 && peer->failure.cause == GS_FAILURE_NONE &&
+            gs_peer_lease_responds(core, &peer->key)) {
+            const uint64_t lag_ms = core->mono_ms - peer->granted_mono_ms;
+            least_ms = lag_ms < least_ms ? lag_ms : least_ms;
+            most_ms = lag_ms > most_ms ? lag_ms : most_ms;
+        }
+    }
+    gs_congestion_set_lags(core, most_ms > 0 ? least_ms : 0, most_ms);
+}
+
 int gs_peer_lease_tick(struct gs_core *core, struct gs_update *update) {
     struct gs_peer_lease *lease = &core->closings->lease;
     const struct gs_batch_writer *writer = &core->log.writer;
@@ -250,6 +270,7 @@ int gs_peer_lease_tick(struct gs_core *core, struct gs_update *update) {
         return 0;
     }
     read_declaration(core);
+    report_lags(core);
     lease->ask_mono_ms = core->mono_ms + (duration_ms(core) == 0 || gs_peer_lease_is_held(core) ? RENEW_MS : RETRY_MS);
     const struct gs_lease_word word = {.asks = true,
                                        .origin = core->origins.self->origin,

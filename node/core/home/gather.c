@@ -242,6 +242,7 @@ static void reject(struct gathering *gathering, uint32_t index, const struct hom
     }
     gathering->refused = true;
     gathering->core->homes->refused += home->is_declined ? 0 : 1;
+    gathering->command->is_shed = gathering->command->is_shed || home->is_declined;
     result->error = home->is_declined ? GS_EOVERLOADED : GS_EHOME;
     result->home = home->shown;
     result->awaits_failover = !home->is_declined && gs_failover_is_expected(gathering->core);

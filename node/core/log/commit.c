@@ -7,6 +7,7 @@
 #include "node/core/home/home.h"
 #include "node/core/identity/instances.h"
 #include "node/core/index/indexes.h"
+#include "node/core/log/congestion.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
 #include "node/core/log/sharing.h"
@@ -109,6 +110,7 @@ int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_
         update->reload = true;
         return 0;
     }
+    gs_congestion_note_commit(core);
     struct gs_group group = core->log.flight;
     core->log.flight = (struct gs_group){0};
     core->log.in_flight = false;

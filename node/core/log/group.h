@@ -34,6 +34,17 @@ struct gs_group {
     uint64_t own_first_seq, own_last_seq;
 };
 
+/* The state of the module congestion.h. */
+struct gs_congestion {
+    uint64_t took_ms[2], windows[2]; /* of the last two commits, newest first */
+    uint64_t fixed_ms;               /* the part of a commit's time that does not depend on its size */
+    uint64_t served, served_ms;      /* decaying sums: own events that were stored during a backlog, and their time */
+    uint64_t slow_count;             /* consecutive slow commits */
+    uint64_t least_lag_ms, most_lag_ms; /* of the peers */
+    uint64_t until_mono_ms;             /* when the store ceases to be congested */
+    uint64_t resume_mono_ms;            /* when a pause ends, or 0 */
+};
+
 /* The state of group commit. `open` collects the records of the next commit, while `flight` is being stored. */
 struct gs_groups {
     struct gs_batch_writer writer; /* collects this node's events that are not signed yet */
@@ -47,6 +58,7 @@ struct gs_groups {
     uint64_t stored_group;   /* the number of the newest stored commit */
     struct gs_vector stored; /* the version vector of the events that the store has committed */
     uint64_t position;       /* the log position of the last record that was passed to the store or recovered from it */
+    struct gs_congestion congestion;
 };
 
 /* Responds to the command once all commits up to number `group` are stored. A write with a Stored-In header then also

@@ -81,6 +81,7 @@ struct gs_peer_state {
         uint64_t told;
     } wants;                    /* the peer awaits confirmation that this node has stored these events */
     struct gs_lease_word lease; /* the peer's request for a lease, which is pending if `asks` is set */
+    uint64_t granted_mono_ms;   /* when this node sent the last lease request that the peer has granted */
     struct {                    /* the peer's last notice that it cannot write (closing/failure.h) */
         uint64_t cause, mono_ms;
         bool is_lasting;

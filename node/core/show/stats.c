@@ -6,6 +6,7 @@
 #include "node/core/forks/fork_import.h"
 #include "node/core/home/home.h"
 #include "node/core/index/indexes.h"
+#include "node/core/log/congestion.h"
 #include "node/core/log/keeping.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/members.h"
@@ -41,6 +42,9 @@ void gs_core_get_stats(const struct gs_core *core, struct gs_core_stats *ret_sta
     ret_stats->index_bytes = gs_indexes_bytes(core);
     gs_volatile_get_stats(core, ret_stats);
     ret_stats->catch_up.is_active = core->mode.catching_up;
+    ret_stats->commit_ms = gs_congestion_commit_ms(core);
+    ret_stats->backlog_ms = gs_congestion_backlog_ms(core);
+    ret_stats->is_store_slow = gs_congestion_is_store_slow(core);
     ret_stats->is_draining = gs_drain_is_on(core);
     ret_stats->drained_regions = gs_drains_count_regions(core);
     get_suspension_stats(core, &ret_stats->suspension);

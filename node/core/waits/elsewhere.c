@@ -165,6 +165,9 @@ int gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struc
         uint64_t *until = &command->progress.write.until_mono_ms;
         *until = *until > least ? *until : least;
     }
+    if (command->deadline_mono_ms != 0 && command->deadline_mono_ms < command->progress.write.until_mono_ms) {
+        command->progress.write.until_mono_ms = command->deadline_mono_ms;
+    }
     struct gs_vector needed = {0};
     const int error = list_needed(core, command, &needed);
     struct gs_head *heads = error == 0 && needed.count > 0

@@ -22,6 +22,7 @@ struct gs_waits {
     bool news;                /* something has changed that may unblock a command */
     bool shut;                /* no more commands may wait */
     uint64_t started_mono_ms; /* the time of the core's first step */
+    uint64_t scan_mono_ms;    /* when the next client's deadline is due (deadlines.h), or 0 */
 };
 
 static inline uint64_t gs_waits_due(const struct gs_waits *waits, enum gs_line line) {

@@ -3,6 +3,7 @@
 #include "node/core/home/home.h"
 #include "node/core/replica.h"
 #include "node/core/timers/timers.h"
+#include "node/core/waits/deadlines.h"
 #include "node/core/waits/private.h"
 #include "node/model/op_properties.h"
 
@@ -63,8 +64,9 @@ void gs_waits_add(struct gs_core *core, struct gs_command *command, struct gs_up
         (void)gs_update_wait(update, command); /* when out of memory, the next retry reports the wait */
     }
     insert(core, command, false);
+    gs_deadlines_watch(core, command);
     if ((line == GS_LINE_LOCAL || line == GS_LINE_DIGEST) && gs_waits_count(core, line) > GS_CORE_COMMANDS_MAX) {
-        gs_waits_abandon(core, command, GS_EOVERLOADED, update);
+        gs_waits_abandon(core, command, gs_command_shed(command), update);
     }
 }
 
@@ -160,4 +162,23 @@ void gs_waits_fail(struct gs_core *core, enum gs_line line, int error, struct gs
             gs_waits_abandon(core, it, error, update);
         }
     }
+}
+
+int gs_waits_shed(struct gs_core *core, struct gs_update *update) {
+    static const enum gs_line lines[] = {GS_LINE_BACKLOG, GS_LINE_LOCAL, GS_LINE_REGIONS};
+    if (core->mono_ms < gs_deadlines_next(core)) {
+        return 0;
+    }
+    core->waits->scan_mono_ms = 0;
+    for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
+        for (struct gs_command *it = gs_waits_first(core, lines[i]); it != NULL; it = it->wait.newer) {
+            if (gs_deadlines_is_missed(core, it, 0)) {
+                gs_waits_abandon(core, it, gs_command_shed(it), update);
+                gs_waits_wake(core); /* others may have waited behind it */
+            } else {
+                gs_deadlines_watch(core, it);
+            }
+        }
+    }
+    return 0;
 }

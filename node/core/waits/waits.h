@@ -79,6 +79,8 @@ int gs_waits_retry(struct gs_core *core, enum gs_line line,
 void gs_waits_abandon(struct gs_core *core, struct gs_command *command, int error, struct gs_update *update);
 /* Abandons a line's commands, except for committed writes that only wait for other regions to store them. */
 void gs_waits_fail(struct gs_core *core, enum gs_line line, int error, struct gs_update *update);
+/* Rejects the commands that have no time left (deadlines.h). Returns 0. */
+int gs_waits_shed(struct gs_core *core, struct gs_update *update);
 uint64_t gs_waits_deadline(const struct gs_core *core);
 /* Call for each applied delta, because it may unblock a waiting command. */
 void gs_waits_notice(struct gs_core *core, const struct gs_delta *delta);

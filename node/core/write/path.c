@@ -16,6 +16,7 @@
 #include "node/core/forks/merge.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
+#include "node/core/log/congestion.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/rules/access.h"
 #include "node/core/rules/checks.h"
@@ -25,6 +26,7 @@
 #include "node/core/timers/crashes.h"
 #include "node/core/turns/turns.h"
 #include "node/core/volatile/volatile.h"
+#include "node/core/waits/deadlines.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/new_id.h"
 #include "node/core/write/order.h"
@@ -141,8 +143,13 @@ GATE(backlog) {
     if (core->mode.store_away) {
         return TO_ADMIT; /* which rejects it without a wait */
     }
-    if (ahead >= GS_CORE_COMMANDS_MAX || gs_idempotency_is_full(core, command)) {
+    if (gs_idempotency_is_full(core, command)) {
         return gs_gate_reject(command, GS_EOVERLOADED);
+    }
+    /* The factor allows for errors of the estimate, and keeps the backlog short enough to clear soon after a peak. */
+    if (ahead >= GS_CORE_COMMANDS_MAX ||
+        (command->deadline_mono_ms != 0 && gs_deadlines_is_missed(core, command, 2 * gs_congestion_backlog_ms(core)))) {
+        return gs_gate_reject(command, gs_command_shed(command));
     }
     return ahead > 0 ? gs_gate_wait(command, GS_WAIT_BACKLOG, UINT64_MAX) : GS_GATE_PASS;
 }
@@ -228,8 +235,13 @@ GATE(clocks) {
     return error == 0 && gs_clocks_life_is_ahead(core) ? gs_gate_wait(command, GS_WAIT_BACKLOG, UINT64_MAX) : error;
 }
 
+GATE(deadline) {
+    return gs_deadlines_is_missed(core, command, 0) ? gs_gate_reject(command, gs_command_shed(command)) : GS_GATE_PASS;
+}
+
 GATE(capacity) {
-    const bool waits = core->log.writer.count > 0 && is_full(core, command->request.write.count);
+    const bool waits = (core->log.writer.count > 0 && is_full(core, command->request.write.count)) ||
+                       gs_congestion_holds(core, command);
     return waits ? gs_gate_wait(command, GS_WAIT_BACKLOG, UINT64_MAX) : GS_GATE_PASS;
 }
 
@@ -437,7 +449,7 @@ static const struct {
 } phases[] = {
     [ARRIVE] = {1U << START, {new_request, caught_up, budget, all_volatile, backlog}},
     [ADMIT] = {1U << START,
-               {new_keys, limits, fence, in_service, started, clocks, capacity, fork_import, draws, targets}},
+               {new_keys, limits, fence, in_service, started, clocks, deadline, capacity, fork_import, draws, targets}},
     [CALL] = {1U << ADMIT | 1U << APPLY, {run_action, draws}},
     [PREPARE] = {1U << ADMIT | 1U << CALL, {loaded, rollback_lock}},
     [REHEARSE] = {1U << PREPARE, {events, homes, expiry, rehearse}},

@@ -41,6 +41,7 @@ static bool begin_request(struct gs_http_link *link, struct gs_http_connection *
     link->connection = connection;
     link->request_sent = 0;
     link->client.port = connection->caller.port;
+    link->client.begun_us = exchange->request.begun_us;
     link->client.closes = connection->closes;
     memcpy(link->client.peer, connection->peer, sizeof link->client.peer);
     atomic_store(&link->response_length, 0);

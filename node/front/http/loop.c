@@ -105,7 +105,7 @@ int gs_http_loop_open(struct gs_http_loop *loop, struct gs_http_server *server, 
     }
     gs_ring_init(&loop->spare_exchanges, NULL);
     gs_http_links_start(loop, links, link_count);
-    gs_queue_probe_open(&loop->probe, &loop->uv);
+    gs_queue_probe_open(&loop->probe, GS_QUEUE_HTTP, &loop->uv);
     (void)uv_timer_init(&loop->uv, &loop->tick);
     (void)uv_prepare_init(&loop->uv, &loop->before_poll);
     loop->tick.data = loop->before_poll.data = loop;

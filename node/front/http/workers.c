@@ -2,6 +2,7 @@
 #include "node/front/http/workers.h"
 
 #include "node/base/system/crash.h"
+#include "node/base/system/queue_delay.h"
 #include "node/front/http/body_fields.h"
 #include "node/front/http/framing.h"
 #include "node/service/request/text.h"
@@ -131,6 +132,8 @@ static bool serve(struct gs_http_workers *workers, struct gs_http_link *link, st
     link->caller.port = link->client.port;
     link->caller.may_block = true;
     gs_request_init(&call.request, &head, NULL);
+    gs_queue_delay_note(GS_QUEUE_HTTP, link->client.begun_us / 1000, call.request.begun_us / 1000);
+    call.request.begun_us = link->client.begun_us;
     run(&call, workers->service, &link->caller);
     skip_body(connection);
     return respond(&call, link);

@@ -27,7 +27,8 @@ struct gs_http_link {
     struct {
         char peer[INET6_ADDRSTRLEN];
         uint16_t port;
-        bool closes; /* the client's connection is closed after the response */
+        uint64_t begun_us; /* when the request arrived */
+        bool closes;       /* the client's connection is closed after the response */
     } client;
     atomic_size_t response_length;
     sem_t has_input; /* posted once for each request, and when the socket is closed */

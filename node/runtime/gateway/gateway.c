@@ -22,6 +22,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum {
+    ROOM_MS = 1000,      /* a region whose writes take longer has no room */
+    FULL_HOLD_MS = 1500, /* for how long afterward */
+    RETRY_MIN_MS = 250,
+    RETRY_MAX_MS = 1000
+};
+
 struct gs_gateway {
     pthread_mutex_t lock;
     struct gs_command **queue; /* a ring of GS_CORE_COMMANDS_MAX */
@@ -30,6 +37,10 @@ struct gs_gateway {
     struct gs_admission admission;
     struct gs_overload overload;
     int64_t front_since_ms; /* gs_gateway_set_front_queue */
+    uint64_t write_ms;      /* this and the next: gs_gateway_set_outlook */
+    bool has_fault;
+    int64_t full_until_ms;
+    uint64_t shed_count, sampled_shed_count;
     struct gs_gather gather;
     struct gs_pacing pacing;
     struct gs_pulse pulse;
@@ -122,6 +133,11 @@ static bool must_reject(struct gs_gateway *gateway, int64_t now_ms) {
     return gs_overload_sample(&gateway->overload, &gateway->admission, processor_ms, front_ms, now_ms);
 }
 
+/* Operators need the status during an overload, and clients need the empty read to find an heir. */
+static bool is_always_taken(const struct gs_command *command) {
+    return command->kind == GS_COMMAND_STATUS || (command->kind == GS_COMMAND_READ && command->request.read.count == 0);
+}
+
 /* 0, or why the command is not taken. */
 static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool *ret_wakes) {
     struct gs_pending_command *call = command->owner;
@@ -133,11 +149,11 @@ static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool 
     if (gateway->shut) {
         error = GS_ESHUTDOWN;
     } else if (gateway->count == GS_CORE_COMMANDS_MAX) {
-        error = GS_EOVERLOADED;
-    } else if (command->kind != GS_COMMAND_STATUS && must_reject(gateway, now_ms) &&
+        error = gs_command_shed(command);
+    } else if (!is_always_taken(command) && must_reject(gateway, now_ms) &&
                (call->waiting.is_player || !gs_admission_is_held_by_players(&gateway->admission))) {
         gateway->admission.refused += call->waiting.will_retry ? 0 : 1;
-        error = GS_EOVERLOADED;
+        error = gs_command_shed(command);
     } else {
         if (call->may_be_paced && command->kind == GS_COMMAND_WRITE && gateway->admission.waiting > 0) {
             gs_pacing_note_overlap(&gateway->pacing, now_us);
@@ -157,6 +173,7 @@ bool gs_gateway_submit(struct gs_gateway *gateway, struct gs_command *command, s
     pending->left = false;
     command->owner = pending;
     command->error = 0;
+    command->is_shed = false;
     int error = enqueue(gateway, command, &wakes);
     if (error != 0) {
         command->error = error;
@@ -226,11 +243,42 @@ void gs_gateway_set_front_queue(struct gs_gateway *gateway, uint64_t since_ms) {
 
 bool gs_gateway_sample_queues(struct gs_gateway *gateway, uint64_t now_ms) {
     pthread_mutex_lock(&gateway->lock);
-    gs_queue_delay_note((uint64_t)gateway->front_since_ms, now_ms);
-    gs_queue_delay_note(now_ms - gs_admission_oldest_ms(&gateway->admission, (int64_t)now_ms), now_ms);
-    const bool rejects = (int64_t)now_ms < gateway->overload.until_ms;
+    gs_queue_delay_note(GS_QUEUE_HTTP, (uint64_t)gateway->front_since_ms, now_ms);
+    gs_queue_delay_note(GS_QUEUE_CORE, now_ms - gs_admission_oldest_ms(&gateway->admission, (int64_t)now_ms), now_ms);
+    const bool rejects =
+        (int64_t)now_ms < gateway->overload.until_ms || gateway->shed_count != gateway->sampled_shed_count;
+    gateway->sampled_shed_count = gateway->shed_count;
     pthread_mutex_unlock(&gateway->lock);
     return rejects;
+}
+
+void gs_gateway_set_outlook(struct gs_gateway *gateway, uint64_t write_ms, bool has_fault) {
+    const int64_t now_ms = (int64_t)gs_mono_ms();
+    pthread_mutex_lock(&gateway->lock);
+    if (write_ms >= ROOM_MS || now_ms < gateway->overload.until_ms) {
+        gateway->full_until_ms = now_ms + FULL_HOLD_MS;
+    }
+    gateway->write_ms = write_ms;
+    gateway->has_fault = has_fault;
+    pthread_mutex_unlock(&gateway->lock);
+}
+
+bool gs_gateway_has_room(struct gs_gateway *gateway) {
+    const int64_t now_ms = (int64_t)gs_mono_ms();
+    pthread_mutex_lock(&gateway->lock);
+    const bool has_room = !gateway->has_fault && now_ms >= gateway->full_until_ms;
+    pthread_mutex_unlock(&gateway->lock);
+    return has_room;
+}
+
+uint32_t gs_gateway_note_rejection(struct gs_gateway *gateway) {
+    pthread_mutex_lock(&gateway->lock);
+    const bool has_fault = gateway->has_fault;
+    const uint64_t longest_ms = gateway->write_ms > RETRY_MAX_MS / 2 ? RETRY_MAX_MS : RETRY_MAX_MS / 2;
+    const uint64_t jitter = gateway->shed_count * 97; /* spreads the retries of requests that are rejected together */
+    gateway->shed_count += has_fault ? 0 : 1;
+    pthread_mutex_unlock(&gateway->lock);
+    return has_fault ? 0 : RETRY_MIN_MS + (uint32_t)(jitter % (longest_ms - RETRY_MIN_MS));
 }
 
 void gs_gateway_excuse_delays(struct gs_gateway *gateway, uint32_t duration_ms) {
@@ -459,6 +507,7 @@ void gs_gateway_status(struct gs_gateway *gateway, struct gs_node_status *ret_st
     *ret_status = gateway->status;
     ret_status->calls_waiting = gateway->admission.waiting;
     ret_status->calls_refused = gateway->admission.refused;
+    ret_status->requests_shed = gateway->shed_count;
     ret_status->oldest_call_ms = gs_admission_oldest_ms(&gateway->admission, now_ms);
     ret_status->processor_wait_ms = gs_pulse_delay_ms(&gateway->pulse, now_ms);
     pthread_mutex_unlock(&gateway->lock);

@@ -107,6 +107,7 @@ struct gs_node_status {
     bool log_unreadable, history_damaged;        /* the database itself is damaged; what stands beside the log is */
     uint32_t calls_waiting;                      /* for the core or the disk */
     uint64_t oldest_call_ms, calls_refused;
+    uint64_t requests_shed;
     uint64_t processor_wait_ms;                     /* what a thread of this node waits for a processor */
     uint64_t cache_hits, cache_misses, cache_bytes; /* of the views in memory */
     uint64_t reads_from[4];                         /* aggregates read through the core, by gs_command.level */

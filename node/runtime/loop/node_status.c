@@ -1,7 +1,9 @@
 /* What /health and /metrics show of the node, several times a second. */
 #include "node/base/clock.h"
 #include "node/base/system/process.h"
+#include "node/base/system/queue_delay.h"
 #include "node/core/show/ends.h"
+#include "node/runtime/gateway/gateway_load.h"
 #include "node/runtime/gateway/news.h"
 #include "node/runtime/loop/node_impl.h"
 
@@ -23,6 +25,14 @@ static void publish_ends(struct gs_node *node) {
     } else if (gs_causal_gate_set_ends(gs_gateway_causal_gate(node->gateway), &ends)) {
         gs_news_tell(gs_gateway_news(node->gateway));
     }
+}
+
+static void publish_outlook(struct gs_node *node, const struct gs_node_status *status) {
+    const struct gs_core_stats *core = &status->core;
+    const bool has_fault = node->core == NULL || !status->store_ok || core->is_store_slow ||
+                           core->suspension.is_fenced || core->is_draining || core->catch_up.is_active;
+    gs_gateway_set_outlook(node->gateway, has_fault ? 0 : core->commit_ms + core->backlog_ms, has_fault);
+    gs_queue_delay_note(GS_QUEUE_STORE, status->loop_mono_ms - core->commit_ms, status->loop_mono_ms);
 }
 
 void gs_node_on_status(uv_timer_t *timer) {
@@ -83,6 +93,7 @@ void gs_node_on_status(uv_timer_t *timer) {
     status.history_damaged = node->suspicion.findings.is_beside_log;
     status.snapshot_chunks = node->snapshot_chunks + status.core.snapshot_chunks;
     status.snapshots_refused = node->snapshots_refused + status.core.snapshots_refused;
+    publish_outlook(node, &status);
     if (gs_node_add_lease_status(node, &status)) {
         gs_troubles_look(node, &status);
     }

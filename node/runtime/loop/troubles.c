@@ -20,7 +20,7 @@
 enum { SEED_MS = 3000, JOIN_MS = 5000, REDIS_MS = 1000 };
 
 /* A single stall counts as a delay for two seconds afterward, so the patience is longer. */
-enum { OVERLOAD_DELAY_MS = 100, OVERLOAD_PATIENCE_MS = 4000 };
+enum { OVERLOAD_DELAY_MS = 100, OVERLOAD_BACKGROUND_MS = 1000, OVERLOAD_PATIENCE_MS = 4000 };
 
 /* Disk space is low if it is below both a fraction of the disk and an absolute size. */
 enum { DISK_SHARE = 20 };
@@ -196,13 +196,24 @@ static void add_jobs(struct looking *looking, const struct gs_node_status *statu
 static void add_overload(struct looking *looking, const struct gs_node_status *status) {
     const uint64_t now_ms = gs_mono_ms();
     const bool rejects = gs_gateway_sample_queues(looking->node->gateway, now_ms);
-    const uint64_t delay_ms = gs_queue_delay_ms(now_ms);
-    if ((rejects || delay_ms > OVERLOAD_DELAY_MS) && status->store_ok && looking->count < GS_TROUBLES_MAX) {
+    uint64_t *due_ms = &looking->node->troubles.due_mono_ms; /* the messages of peers are as late as this timer */
+    gs_queue_delay_note(GS_QUEUE_REPLICATION, *due_ms, now_ms);
+    *due_ms = now_ms + uv_timer_get_repeat(&looking->node->status);
+    enum gs_queue worst = GS_QUEUE_CORE;
+    uint64_t delay_ms = 0;
+    for (enum gs_queue queue = 0; queue < GS_QUEUE_COUNT; queue++) {
+        const uint64_t ms = gs_queue_delay_ms(queue, now_ms);
+        if (ms > delay_ms && ms > (queue < GS_REQUEST_QUEUE_COUNT ? OVERLOAD_DELAY_MS : OVERLOAD_BACKGROUND_MS)) {
+            worst = queue;
+            delay_ms = ms;
+        }
+    }
+    if ((rejects || delay_ms > 0) && status->store_ok && looking->count < GS_TROUBLES_MAX) {
         struct gs_trouble *trouble = add(looking, "overloaded", "");
         trouble->harmless = trouble->is_notice = true;
         trouble->patience_ms = OVERLOAD_PATIENCE_MS;
-        DETAIL(trouble, "requests arrive faster than this node serves them, and queue for up to %" PRIu64 " ms",
-               delay_ms);
+        DETAIL(trouble, "requests arrive faster than this node serves them, and queue for up to %" PRIu64 " ms (%s)",
+               gs_queue_delay_ms(worst, now_ms), gs_queue_name(worst));
         REMEDY(trouble, "reduce the load or add capacity; see docs/runbook.md, \"Requests are slow or fail\"");
     }
 }

@@ -18,6 +18,7 @@ struct gs_troubles {
     bool joined;          /* the log was not empty at startup, or the peers' events have arrived since */
     struct gs_vector aim; /* the version vector that an empty region must reach; owned */
     gs_origin origin;     /* the new incarnation that was logged last */
+    uint64_t due_mono_ms; /* when the next poll is due, or 0 */
 };
 
 void gs_troubles_close(struct gs_troubles *troubles);

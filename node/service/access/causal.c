@@ -147,7 +147,7 @@ static int explain(struct gs_request *request, struct gs_response *response, str
         const bool may_replay = fault->lag.events == 0 && gs_retry_is_possible(request);
         return may_replay ? gs_fault_set(fault, 0) : gs_retry_reject_lost_token(request, fault);
     }
-    if (fault->problem.code == GS_EOVERLOADED) {
+    if (fault->problem.code == GS_EOVERLOADED && !request->is_shed) {
         return gs_problem_set(&fault->problem, GS_EOVERLOADED, wait->header,
                               "%u requests are already waiting for other regions",
                               (unsigned)gs_request_waits_max(request));

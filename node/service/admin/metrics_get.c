@@ -220,6 +220,8 @@ static void write_node(const struct gs_node_status *node, struct gs_buffer *out)
         {"gs_core_calls_waiting", "gauge", "Requests waiting for the core thread or the disk.", node->calls_waiting},
         {"gs_core_calls_refused_total", "counter", "Requests rejected because queued requests had waited too long.",
          node->calls_refused},
+        {"gs_requests_shed_total", "counter", "Rejections that were marked as load, including missed deadlines.",
+         node->requests_shed},
         {"gs_snapshot_chunks_total", "counter", "Snapshot chunks received from peers.", node->snapshot_chunks},
         {"gs_snapshots_refused_total", "counter",
          "Snapshots rejected because they did not match their sender's signature.", node->snapshots_refused},
@@ -349,9 +351,16 @@ static void write_readiness(const struct gs_health *health, struct gs_buffer *ou
 static void write_waits(const struct gs_node_status *node, struct gs_buffer *out) {
     write_seconds("gs_core_wait_seconds", "Time that the oldest request has waited for the core thread or the disk.",
                   (double)node->oldest_call_ms, out);
+    uint64_t longest_ms = 0;
+    gs_metric_write_head(out, "gs_queue_wait_seconds", "gauge", "Longest recent wait in each of the node's queues.");
+    for (enum gs_queue queue = 0; queue < GS_QUEUE_COUNT; queue++) {
+        const uint64_t ms = gs_queue_delay_ms(queue, gs_mono_ms());
+        gs_buffer_printf(out, "gs_queue_wait_seconds{queue=\"%s\"} %.3f\n", gs_queue_name(queue), (double)ms / 1e3);
+        longest_ms = queue < GS_REQUEST_QUEUE_COUNT && ms > longest_ms ? ms : longest_ms;
+    }
     write_seconds("gs_queue_delay_seconds",
                   "Longest recent wait of an HTTP or WebSocket request in one queue, including its socket.",
-                  (double)gs_queue_delay_ms(gs_mono_ms()), out);
+                  (double)longest_ms, out);
     write_seconds("gs_processor_wait_seconds", "Time that a runnable thread of this node waits for a CPU.",
                   (double)node->processor_wait_ms, out);
     if (node->verified_ago_ms != UINT64_MAX) {

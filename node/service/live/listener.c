@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/base/system/background.h"
 #include "node/base/system/priority.h"
+#include "node/base/system/queue_delay.h"
 #include "node/runtime/gateway/news.h"
 #include "node/service/access/budget.h"
 #include "node/service/context.h"
@@ -59,6 +60,7 @@ struct gs_listener {
     struct gs_client *client;           /* NULL until it is served for the first time */
     struct input_queue inputs;
     bool is_due, is_deferred, leaves;
+    uint64_t due_ms; /* when it became due */
     TAILQ_ENTRY(gs_listener) of_deferred;
     STAILQ_ENTRY(gs_listener) of_due;
 };
@@ -95,6 +97,7 @@ static void make_due(void *owner) {
     struct gs_listener *listener = owner;
     if (!listener->is_due) {
         listener->is_due = true;
+        listener->due_ms = gs_mono_ms();
         STAILQ_INSERT_TAIL(&listener->all->due, listener, of_due);
     }
 }
@@ -267,6 +270,9 @@ static void serve_due(struct gs_listeners *all) {
         struct gs_listener *listener = STAILQ_FIRST(&all->due);
         STAILQ_REMOVE_HEAD(&all->due, of_due);
         listener->is_due = false;
+        if (i == 1) {
+            gs_queue_delay_note(GS_QUEUE_LIVE, listener->due_ms, gs_mono_ms());
+        }
         if (listener->leaves) {
             free_listener(listener);
         } else {
@@ -293,6 +299,7 @@ static void run_timers(struct gs_listeners *all) {
         recheck_deferred(all);
     }
     if (needs_turn(all, now_ms)) {
+        gs_queue_delay_note(GS_QUEUE_LIVE, all->turn_ms, now_ms);
         atomic_store(&all->has_changes, false);
         uint32_t again_ms = gs_hub_iterate(&all->hub);
         all->turn_ms = again_ms > 0 ? now_ms + again_ms : 0;

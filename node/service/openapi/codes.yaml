@@ -58,7 +58,7 @@ cross_shard: [422, "Send one request for each shard, or give the ids a common ta
 rate_limited: [429, "Wait `Retry-After` seconds. Reduce the request rate, or ask the operator for a higher limit."]
 head_too_large: [431, "Send at most 63 header fields and 16 KiB of headers."]
 unknown_method: [501, "Use GET, HEAD, POST, PUT, PATCH or DELETE, in uppercase."]
-overloaded: [503, "Wait `Retry-After` seconds, then retry with exponential backoff."]
+overloaded: [503, "This attempt was not applied. Wait `retryAfterMs`, or else `Retry-After` seconds, then retry with exponential backoff. With `load`, stay in this region."]
 index_not_ready: [503, "Wait `Retry-After` seconds. `GET /schema/{type}` reports the progress of the index build."]
 starting: [503, "Retry, or use another region. This attempt was not applied. After a start, the node serves state once it has caught up with its reachable peers."]
 draining: [503, "Write to another region. This region is drained for a planned stop, or needs a peer for this write, and did not apply this attempt. Local reads still work."]

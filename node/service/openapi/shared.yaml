@@ -134,8 +134,10 @@ parameters:
     name: Prefer
     in: header
     description: >-
-      With `return=minimal`, the response omits the state, so the node does not have to serialize it. Other preferences
-      are ignored.
+      Preferences (RFC 7240), separated by commas. With `deadline=MS`, the client waits this many milliseconds from the
+      request's arrival, and the node rejects the request with `overloaded` if it expects to take longer. With `room`,
+      an empty `POST /state/read` is rejected in that way if new writes are rejected or would wait long. With
+      `return=minimal`, the response to a write of a state omits the state. Unknown or invalid preferences are ignored.
     schema: {type: string}
   RequestId:
     name: X-Request-Id

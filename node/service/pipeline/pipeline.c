@@ -23,7 +23,10 @@ enum {
     COMPLETIONS_MAX = 128,     /* calls that resume at once; the front then sends their responses */
     PLAYER_OUTBOX_MAX = 65536, /* bytes at which input stops; it bounds the rejections, which no budget can */
     RETRY_MS = 1,              /* while the gateway rejects commands */
-    DEADLINE_STEP_MS = 2       /* the least time between two scans of the deadlines */
+    DEADLINE_STEP_MS = 2,      /* the least time between two scans of the deadlines */
+    SHED_STEP_MS = 20,         /* the same for the commands that the gateway has not accepted */
+    PATIENCE_SHARE = 4,        /* such a command waits for this share of its deadline */
+    FULL_PATIENCE_SHARE = 32   /* or for this one, while later requests age unseen in the socket */
 };
 
 /* One request, or one deferred message. */
@@ -83,6 +86,7 @@ struct gs_pipelines {
     uint64_t deadline_ms;       /* monotonic: when `timed` is scanned next; 0: never */
     uint64_t now_ms;            /* monotonic, during gs_pipelines_work */
     uint64_t give_up_ms;        /* monotonic: until then rejected commands are retried; 0: the last one was accepted */
+    uint64_t shed_ms;           /* monotonic: when `outgoing` may be scanned again */
     struct call_list spare;
     uint32_t spare_count;
     struct gs_buffer scratch;
@@ -115,11 +119,20 @@ static bool has_left(void *context) {
     return atomic_load(&call->client_left);
 }
 
+/* The gateway takes such a command during an overload, so it passes the others. */
+static bool is_empty_read(const struct gs_command *command) {
+    return command->kind == GS_COMMAND_READ && command->request.read.count == 0;
+}
+
 /* The command is request.steps.command. It joins the queue before gs_ordering_submit can release its successor. */
 static void on_command(void *context) {
     struct call *call = context;
     struct gs_pipelines *all = call->pipeline->all;
     struct gs_command *command = call->request.steps.command;
+    if (is_empty_read(command)) {
+        STAILQ_INSERT_HEAD(&all->outgoing, call, queued);
+        return;
+    }
     STAILQ_INSERT_TAIL(&all->outgoing, call, queued);
     if (command->kind == GS_COMMAND_WRITE) {
         call->has_written = true;
@@ -312,23 +325,48 @@ static void run_all(struct gs_pipelines *all) {
     }
 }
 
+/* Rejects the commands that have waited for the gateway so long that their deadline is at risk. */
+static void shed_commands(struct gs_pipelines *all) {
+    struct call_queue waiting = STAILQ_HEAD_INITIALIZER(waiting);
+    STAILQ_CONCAT(&waiting, &all->outgoing);
+    all->shed_ms = all->now_ms + SHED_STEP_MS;
+    while (!STAILQ_EMPTY(&waiting)) {
+        struct call *call = STAILQ_FIRST(&waiting);
+        struct gs_command *command = call->request.steps.command;
+        const uint64_t begun_ms = call->request.begun_us / 1000;
+        const uint64_t share = gs_pipeline_is_full(call->pipeline) ? FULL_PATIENCE_SHARE : PATIENCE_SHARE;
+        STAILQ_REMOVE_HEAD(&waiting, queued);
+        if (command->deadline_mono_ms != 0 &&
+            all->now_ms >= begun_ms + (command->deadline_mono_ms - begun_ms) / share) {
+            command->error = gs_command_shed(command);
+            STAILQ_INSERT_TAIL(&all->runnable, call, queued);
+        } else {
+            STAILQ_INSERT_TAIL(&all->outgoing, call, queued);
+        }
+    }
+}
+
 /* Overload is backpressure here: the commands wait in their order, and so the connections fill up. */
 static void submit_commands(struct gs_pipelines *all) {
     while (!STAILQ_EMPTY(&all->outgoing)) {
         struct call *call = STAILQ_FIRST(&all->outgoing);
         struct gs_steps *steps = &call->request.steps;
+        const bool is_exempt = is_empty_read(steps->command);
         STAILQ_REMOVE_HEAD(&all->outgoing, queued); /* first: the completion may come at once, and uses the link */
         steps->pending.waiting.will_retry =
             steps->command->player.length == 0 && /* it would hold up those of servers */
             (all->give_up_ms == 0 || all->now_ms < all->give_up_ms);
         if (gs_gateway_submit(all->service->gateway, steps->command, &steps->pending)) {
-            all->give_up_ms = 0;
+            all->give_up_ms = is_exempt ? all->give_up_ms : 0;
             continue;
         }
         if (steps->command->error == GS_EOVERLOADED && steps->pending.waiting.will_retry) {
             all->give_up_ms = all->give_up_ms != 0 ? all->give_up_ms : all->now_ms + GS_PIPELINE_OVERLOAD_MS;
-            gs_queue_delay_note(call->request.begun_us / 1000, all->now_ms);
+            gs_queue_delay_note(GS_QUEUE_WEBSOCKET, call->request.begun_us / 1000, all->now_ms);
             STAILQ_INSERT_HEAD(&all->outgoing, call, queued);
+            if (all->now_ms >= all->shed_ms) {
+                shed_commands(all);
+            }
             return;
         }
         STAILQ_INSERT_TAIL(&all->runnable, call, queued);

@@ -1,6 +1,8 @@
 #include "node/service/request/disk_pool.h"
 
+#include "node/base/clock.h"
 #include "node/base/system/priority.h"
+#include "node/base/system/queue_delay.h"
 
 #include <pthread.h>
 #include <stdint.h>
@@ -57,6 +59,7 @@ static void *work(void *context) {
         pool->first = job->next;
         pool->end = job->next != NULL ? pool->end : &pool->first;
         pthread_mutex_unlock(&pool->lock);
+        gs_queue_delay_note(GS_QUEUE_DISK, job->queued_ms, gs_mono_ms());
         job->run(job->context);
         pthread_mutex_lock(&pool->lock);
         pool->unfinished--;
@@ -66,6 +69,7 @@ static void *work(void *context) {
 }
 
 int gs_disk_pool_submit(struct gs_disk_pool *pool, struct gs_disk_job *job) {
+    job->queued_ms = gs_mono_ms();
     pthread_mutex_lock(&pool->lock);
     if (pool->unfinished >= pool->thread_count && pool->thread_count < GS_DISK_THREADS_MAX &&
         pthread_create(&pool->threads[pool->thread_count], NULL, work, pool) == 0) {

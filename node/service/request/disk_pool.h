@@ -5,6 +5,8 @@
 #ifndef GS_NODE_SERVICE_DISK_POOL_H
 #define GS_NODE_SERVICE_DISK_POOL_H
 
+#include <stdint.h>
+
 struct gs_disk_pool;
 struct gs_priority;
 
@@ -15,7 +17,9 @@ enum { GS_DISK_THREADS_MAX = 32 };
 struct gs_disk_job {
     void (*run)(void *context);
     void *context;
-    struct gs_disk_job *next; /* private to the pool */
+    /* private to the pool */
+    struct gs_disk_job *next;
+    uint64_t queued_ms;
 };
 
 /* Creates a pool whose threads have the scheduling priority `priority`, which is borrowed. Returns NULL when out of

@@ -72,6 +72,7 @@ struct gs_fault {
     bool is_unreachable; /* with GS_EBOUND, the bounded counter has enough rights, but they did not reach this region */
     bool awaits_failover;              /* with that or GS_EHOME, a retry is likely to succeed after a suspension */
     uint32_t retry_s;                  /* Retry-After, if it is not GS_RETRY_AFTER_S */
+    uint32_t load_retry_ms;            /* with GS_EOVERLOADED because of load, the time until a retry; otherwise 0 */
     uint32_t line;                     /* the line of an action's source or library that caused the error, or 0 */
     struct gs_slice output, traceback; /* of an action's run, in the request's arena; or empty */
     struct gs_oldest oldest;

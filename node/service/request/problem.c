@@ -104,6 +104,10 @@ void gs_fault_write(const struct gs_fault *fault, const char *request_id, struct
     if (fault->awaits_failover) {
         gs_json_text(out, "failover", "pending");
     }
+    if (fault->load_retry_ms > 0) {
+        gs_json_bool(out, "load", true);
+        gs_json_uint(out, "retryAfterMs", fault->load_retry_ms);
+    }
     if (fault->has_stored) {
         gs_json_uint(out, "storedIn", fault->stored_count);
     }

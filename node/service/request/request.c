@@ -92,6 +92,38 @@ int gs_request_header(const struct gs_request *request, const char *name, struct
     return 0;
 }
 
+/* Splits off the text before the first of the `separators` that is not in a quoted string, and trims it. */
+static struct gs_slice take_unquoted(struct gs_slice *rest, const char *separators) {
+    size_t at = 0;
+    for (bool is_quoted = false; at < rest->length && (is_quoted || strchr(separators, rest->bytes[at]) == NULL);
+         at++) {
+        is_quoted = is_quoted != (rest->bytes[at] == '"');
+        at += is_quoted && rest->bytes[at] == '\\' && at + 1 < rest->length ? 1 : 0;
+    }
+    const struct gs_slice taken = gs_slice_trim(gs_slice_make(rest->bytes, at));
+    at += at < rest->length ? 1 : 0;
+    *rest = gs_slice_make(rest->bytes + at, rest->length - at);
+    return taken;
+}
+
+struct gs_slice gs_request_preference(const struct gs_request *request, const char *name) {
+    for (uint32_t i = 0; i < request->head.header_count; i++) {
+        const struct gs_header *header = &request->head.headers[i];
+        struct gs_slice rest = gs_text_slice(gs_text_is_name(header->name, "Prefer") ? header->value : "");
+        while (rest.length > 0) {
+            struct gs_slice preference = take_unquoted(&rest, ",");
+            struct gs_slice value = take_unquoted(&preference, ";");
+            if (gs_slice_is_nocase(take_unquoted(&value, "="), name)) {
+                value = gs_slice_trim(value);
+                const bool is_quoted =
+                    value.length >= 2 && value.bytes[0] == '"' && value.bytes[value.length - 1] == '"';
+                return is_quoted ? gs_slice_make(value.bytes + 1, value.length - 2) : value;
+            }
+        }
+    }
+    return (struct gs_slice){0};
+}
+
 bool gs_request_prefers(const struct gs_request *request, const char *preference) {
     for (uint32_t i = 0; i < request->head.header_count; i++) {
         struct gs_slice rest = gs_text_slice(request->head.headers[i].value);

@@ -66,7 +66,8 @@ struct gs_request {
     struct gs_caller *caller;
     uint32_t method; /* enum gs_method; 0: a method that no route has */
     char id[GS_REQUEST_ID_MAX + 1];
-    uint64_t begun_us; /* monotonic */
+    uint64_t begun_us;    /* monotonic */
+    uint64_t deadline_ms; /* monotonic, or 0 (deadline.h) */
     struct gs_target target;
     const struct gs_route *route; /* NULL: none matches */
     struct in6_addr client;       /* the client's address (access/client.h) */
@@ -100,6 +101,7 @@ struct gs_request {
     struct gs_audit_paths *written; /* the paths that gs_request_audit_write has recorded, in the arena; or NULL */
     bool leaves_no_trace;           /* only volatile aggregates were written, so success is not audited */
     bool is_applied;                /* this attempt or an earlier one has written an event */
+    bool is_shed;                   /* a GS_EOVERLOADED of this request is caused by load (deadline.h) */
     struct gs_slice hidden_detail;  /* a failed call's detail, if the player does not receive it; in the arena */
     struct gs_slice violated;       /* a failed call's gs_write_result.violated, in the arena */
     struct gs_arena arena;          /* memory that is freed by gs_service_release */
@@ -136,7 +138,10 @@ const char *gs_request_find_header(const struct gs_request *request, const char 
  * repeated. */
 int gs_request_header(const struct gs_request *request, const char *name, struct gs_slice *ret_value,
                       struct gs_fault *fault);
-/* Returns true if a Prefer header (RFC 7240) lists this preference. */
+/* Returns the value of the first preference of this name in the Prefer headers (RFC 7240), without its quotes and
+ * parameters. Its `bytes` are NULL if there is no such preference. */
+struct gs_slice gs_request_preference(const struct gs_request *request, const char *name);
+/* Returns true if a Prefer header lists this preference, which includes any value. */
 bool gs_request_prefers(const struct gs_request *request, const char *preference);
 
 /* Parses the body as one JSON or MessagePack value, at most `depth_max` deep, into the canonical encoding

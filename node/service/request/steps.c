@@ -9,6 +9,7 @@
 #include "node/service/access/caller.h"
 #include "node/service/access/player.h"
 #include "node/service/context.h"
+#include "node/service/request/deadline.h"
 
 #include <string.h>
 
@@ -90,6 +91,7 @@ int gs_await_command(struct gs_request *request, struct gs_command *command, gs_
         command->waits_max = gs_players_share(request->service->long_waits.max);
         command->player = request->principal->player_sub;
     }
+    command->deadline_mono_ms = gs_deadline_ms(request);
     request->steps.command = command;
     gs_step_push(request, next);
     if (request->budget.account != NULL) {
@@ -138,7 +140,8 @@ int gs_await_signal(struct gs_request *request, struct gs_signal *signal, uint64
                     gs_step_fn next) {
     request->steps.signal = signal;
     request->steps.seen = seen;
-    request->steps.deadline_ms = deadline_ms;
+    const uint64_t limit_ms = gs_deadline_ms(request);
+    request->steps.deadline_ms = limit_ms != 0 && (deadline_ms == 0 || limit_ms < deadline_ms) ? limit_ms : deadline_ms;
     return await(request, GS_AWAIT_SIGNAL, next);
 }
 
@@ -196,7 +199,7 @@ static int end_signal_wait(struct gs_request *request, bool stopping) {
     }
     if (!stopping && !gs_signal_is_closed(steps->signal)) {
         request->woken = gs_signal_count(steps->signal) != steps->seen ? GS_WAKE_SIGNAL : GS_WAKE_DEADLINE;
-        return 0;
+        return gs_deadline_check(request);
     }
     bool repeated = steps->told_of_stop;
     request->woken = GS_WAKE_STOPPING;
@@ -257,7 +260,10 @@ static void run_on_pool(void *context) {
     struct gs_request *request = context;
     struct gs_account *account = request->budget.account;
     const uint64_t begun_us = account != NULL ? gs_busy_us() : 0;
-    request->steps.disk_result = run_next(request);
+    /* The step that follows the recall of keys relies on a command that has run, and the core checks that one. */
+    const bool may_skip = request->steps.scheduled[request->steps.count - 1].step != recall_keys;
+    const int error = may_skip ? gs_deadline_check(request) : 0;
+    request->steps.disk_result = error != 0 ? error : run_next(request);
     if (account != NULL) {
         gs_account_charge_time(account, gs_busy_us() - begun_us);
     }
@@ -330,6 +336,7 @@ int gs_steps_run(struct gs_request *request, int result) {
         if (result == GS_PENDING) {
             return result;
         }
+        request->is_shed = request->is_shed || (steps->waiting == GS_AWAIT_COMMAND && steps->command->is_shed);
         steps->waiting = GS_AWAIT_NONE;
         while (result != 0 && steps->count > 0 && !steps->scheduled[steps->count - 1].catches) {
             steps->count--;

@@ -60,7 +60,8 @@ int gs_await_disk(struct gs_request *request, gs_step_fn step);
  * with GS_ESHUTDOWN. If the client has left, the wait fails with GS_ETIMEOUT and `next` does not run. */
 enum gs_wake_reason { GS_WAKE_SIGNAL, GS_WAKE_DEADLINE, GS_WAKE_STOPPING };
 
-/* Waits until the signal's count is no longer `seen`, or until the monotonic `deadline_ms` (0: none). Cancellable. */
+/* Waits until the signal's count is no longer `seen`, or until the monotonic `deadline_ms` (0: none). Cancellable.
+ * This wait and gs_await_disk fail with GS_EOVERLOADED when the request's own deadline has passed (deadline.h). */
 int gs_await_signal(struct gs_request *request, struct gs_signal *signal, uint64_t seen, uint64_t deadline_ms,
                     gs_step_fn next);
 /* Waits for `ms` milliseconds. Cancellable. */

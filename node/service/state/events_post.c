@@ -3,6 +3,7 @@
  * A batch is applied in order, each event on its own: an item that is refused carries {"error":{problem}} in its place
  * and the answer is 207. With "atomic":true it is all or nothing, and the fault's field says which item it was. */
 #include "node/service/handlers.h"
+#include "node/service/request/deadline.h"
 #include "node/service/request/members.h"
 #include "node/service/request/problem.h"
 #include "node/service/state/event_item.h"
@@ -179,6 +180,7 @@ static void write_item(const struct posting *posting, const struct gs_event_item
     if (item->fault != NULL) {
         gs_json_object(out, NULL);
         gs_json_name(out, "error");
+        gs_request_mark_load(posting->request, item->fault);
         gs_fault_write(item->fault, posting->request->id, out);
         gs_json_end_object(out);
         tally->refused++;

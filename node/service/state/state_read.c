@@ -1,9 +1,12 @@
 /* Several aggregates at one cut: what is answered is the node's state at one point between two events.
  *
  * {"aggregates":[{"type","id"},…]} → {"items":[state or null,…]}, in the order asked for. */
+#include "node/runtime/gateway/gateway_load.h"
 #include "node/service/access/player.h"
 #include "node/service/access/retry.h"
+#include "node/service/context.h"
 #include "node/service/handlers.h"
+#include "node/service/request/deadline.h"
 #include "node/service/request/members.h"
 #include "node/service/state/writing.h"
 
@@ -113,6 +116,10 @@ int gs_handle_read_states(struct gs_request *request, struct gs_response *respon
     int error = read_keys(request, command, fault);
     if (error != 0) {
         return error;
+    }
+    if (command->request.read.count == 0 && gs_request_preference(request, "room").bytes != NULL &&
+        !gs_gateway_has_room(request->service->gateway)) {
+        return gs_request_shed(request, "this region has no room for more writes");
     }
     command->request.read.fields = request->fields;
     request->state = command;

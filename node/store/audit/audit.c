@@ -5,6 +5,7 @@
  *
  * A list in flight is offered to the engine until it is written or lost; what comes meanwhile waits in the queue. */
 #include "node/base/system/job_health.h"
+#include "node/base/system/queue_delay.h"
 #include "node/store/audit/engine.h"
 
 #include "node/base/clock.h"
@@ -56,7 +57,8 @@ struct gs_audit {
     struct gs_arena rows; /* holds them */
     uint32_t count;
     size_t bytes;
-    bool away; /* the thread's last attempt found the engine unavailable */
+    uint64_t queued_ms; /* when `first` was added, on the monotonic clock */
+    bool away;          /* the thread's last attempt found the engine unavailable */
     struct gs_table sums;
     bool delays_counts;
     struct gs_audit_repeats repeats;
@@ -180,6 +182,7 @@ static void push(struct gs_audit *audit, struct gs_audit_row *row) {
     *(audit->last != NULL ? &audit->last->next : &audit->first) = row;
     audit->last = row;
     if (++audit->count == 1) {
+        audit->queued_ms = gs_mono_ms();
         gs_background_request(&audit->job, audit->turns * WRITE_EVERY_MS);
     } else if (audit->count == WAKE_AT) {
         gs_background_hurry(&audit->job);
@@ -243,6 +246,9 @@ static void take_off(struct gs_audit *audit, enum repeats which) {
     gs_audit_repeats_release(&audit->repeats, which == ALL_REPEATS ? GS_AUDIT_REPEATS_CYCLE : audit->turns, add_repeats,
                              audit);
     say_lost(audit);
+    /* An entry is not late before its turn has come. */
+    gs_queue_delay_note(GS_QUEUE_AUDIT, audit->count > 0 ? audit->queued_ms + audit->turns * WRITE_EVERY_MS : 0,
+                        gs_mono_ms());
     audit->flight = audit->first;
     audit->flight_count = audit->count;
     audit->flight_rows = audit->rows;

@@ -213,7 +213,8 @@ export type Problem = { type: string; title: string; status: number; code: Probl
     currentETag?: string; oldest?: { version?: Count; cursor?: string; time: Time }; behind?: { events: Count;
     regions: { [key: string]: Count } }; causalToken?: string; rights?: { [key: string]: Count }; home?: {
     region: string; heard?: Time }; shard?: number; shards?: number; created?: Array<{ aggregateType: Name;
-    aggregateId: Name }>; failover?: "pending"; storedIn?: Count; violations?: Violation[] };
+    aggregateId: Name }>; failover?: "pending"; load?: boolean; retryAfterMs?: Count; storedIn?: Count;
+    violations?: Violation[] };
 export type ProblemCode = "bad_request" | "invalid_argument" | "malformed_json" | "duplicate_key" | "invalid_utf8"
     | "too_deep" | "number_out_of_range" | "malformed_encoding" | "shard_required" | "unauthorized" | "forbidden"
     | "banned" | "not_found" | "unknown_route" | "method_not_allowed" | "request_timeout" | "version_conflict"

@@ -136,6 +136,14 @@ Problem:
       description: >-
         The cluster suspends an unreachable region, so a retry is likely to succeed soon. Returned with `home_unreachable`,
         and with `insufficient_rights` whose `reason` is `unreachable`.
+    load:
+      type: boolean
+      description: >-
+        Present and true if `overloaded` is caused by load or by the request's deadline, and not by a fault of the region.
+        Retry in the same region.
+    retryAfterMs:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: The milliseconds to wait before a retry. Returned with `load`.
     storedIn:
       allOf: [{$ref: "#/components/schemas/Count"}]
       description: >-

@@ -1,0 +1,47 @@
+#include "node/service/request/deadline.h"
+
+#include "node/base/clock.h"
+#include "node/runtime/gateway/gateway_load.h"
+#include "node/service/context.h"
+#include "node/service/route.h"
+
+/* This share of a deadline is left for the way to the node and back. */
+enum { DIGITS_MAX = 9, MARGIN_SHARE = 10, MARGIN_MAX_MS = 250 };
+
+void gs_deadline_read(struct gs_request *request) {
+    const struct gs_slice text = gs_request_preference(request, "deadline");
+    uint64_t ms = 0;
+    bool is_valid = text.length >= 1 && text.length <= DIGITS_MAX;
+    for (size_t i = 0; is_valid && i < text.length; i++) {
+        is_valid = text.bytes[i] >= '0' && text.bytes[i] <= '9';
+        ms = ms * 10 + (uint64_t)(text.bytes[i] - '0');
+    }
+    const uint64_t margin_ms = ms / MARGIN_SHARE < MARGIN_MAX_MS ? ms / MARGIN_SHARE : MARGIN_MAX_MS;
+    request->deadline_ms = is_valid ? request->begun_us / 1000 + ms - margin_ms : 0;
+}
+
+int gs_deadline_check(struct gs_request *request) {
+    const uint64_t deadline_ms = gs_deadline_ms(request);
+    return deadline_ms != 0 && gs_mono_ms() >= deadline_ms
+               ? gs_request_shed(request, "the request's deadline has passed; this attempt was not applied")
+               : 0;
+}
+
+int gs_deadline_begin_handler(struct gs_request *request) {
+    const int error = gs_deadline_check(request);
+    const bool is_read =
+        (request->method & (GS_METHOD_GET | GS_METHOD_HEAD)) != 0 || request->route->scopes == GS_SCOPE_STATE_READ;
+    request->deadline_ms = is_read || request->route->takes_key ? request->deadline_ms : 0;
+    return error;
+}
+
+int gs_request_shed(struct gs_request *request, const char *detail) {
+    request->is_shed = true;
+    return gs_problem_set(&request->fault.problem, GS_EOVERLOADED, NULL, "%s", detail != NULL ? detail : "");
+}
+
+void gs_request_mark_load(const struct gs_request *request, struct gs_fault *fault) {
+    if (request->is_shed && fault->problem.code == GS_EOVERLOADED) {
+        fault->load_retry_ms = gs_gateway_note_rejection(request->service->gateway);
+    }
+}
