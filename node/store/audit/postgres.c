@@ -224,6 +224,7 @@ static int give_up(struct gs_pg_link *link, int error) {
     }
     const bool hopeless = error != GS_ENOMEM && is_hopeless(link);
     (void)gs_pg_link_command(link, "ROLLBACK"); /* the error that counts is the first */
+    (void)(error == GS_EIO && gs_pg_explain_lock(link));
     return hopeless ? GS_EIO : GS_ESTORE;
 }
 

@@ -46,14 +46,16 @@ int gs_pg_prepare(struct gs_pg_link *link, unsigned role) {
     return error != 0 ? error : gs_pg_link_limit_locks(link, GS_PG_LOCK_MS);
 }
 
-/* The node's role has created the log, or at least the function in a later migration. */
+/* The node's role has created the log, or at least the function in a later migration. A member of the log's
+ * owner passes the new tables on to that owner. */
 int gs_pg_layout_check_role(struct gs_pg_link *link) {
     PGresult *result = NULL;
     int error = gs_pg_link_query(
         link,
         "SELECT relowner::regrole FROM pg_class WHERE oid = 'delta_log'::regclass AND NOT pg_has_role(relowner, "
         "current_user, 'USAGE') AND NOT EXISTS (SELECT FROM pg_proc WHERE oid = to_regprocedure('layout()') "
-        "AND pg_get_userbyid(proowner) = current_user)",
+        "AND pg_get_userbyid(proowner) = current_user) AND (current_setting('is_superuser')::boolean OR "
+        "NOT pg_has_role(relowner, 'USAGE') OR NOT has_schema_privilege(relowner, 'global_state', 'CREATE'))",
         &result);
     if (error == 0 && PQntuples(result) > 0) {
         (void)snprintf(link->trouble, sizeof link->trouble,

@@ -158,6 +158,11 @@ class Roles(Case):
         count = 2 if self.layout == "compact" else 1
         wait_for("the partitions", lambda: len(self.sql(f"SELECT 1 {partitions}")) >= count, every=0.3)
         self.assertEqual(set(self.sql(f"SELECT pg_get_userbyid(relowner) {partitions}")), {"game"})
+        self.node.stop()
+        done = self.cluster.run("compact", "--yes", **self.node.environment())
+        self.assertEqual(done.returncode, 0, done)
+        owned = "SELECT objid FROM pg_shdepend WHERE deptype = 'o' AND refobjid = 'blue'::regrole"
+        self.assertEqual(self.sql(owned), [])
 
 
 class CompactRoles(Roles):
