@@ -49,6 +49,7 @@ process_tests = [
   ['failing_jobs', files('monitoring/test_failing_jobs.py'), [], 300],
   ['compact_layout', files('compatibility/test_compact_layout.py'), [], 400],
   ['audit_postgres', files('storage/test_audit_postgres.py'), [], 180],
+  ['pages_read', files('storage/test_pages_read.py'), [], 600],
   ['sealed_log', files('storage/test_sealed_log.py'), [], 300],
   ['packed_events', files('compatibility/test_packed_events.py'), ['NewDatabase'], 300],
   ['delivery_recovery', files('live/test_delivery_recovery.py'), [], 400],
