@@ -74,9 +74,8 @@ export function classify(region: Region, reply: Reply): Outcome {
         region.answered();
         return { rejection: problem };
     }
-    const { load, retryAfterMs } = reply.body as { load?: unknown; retryAfterMs?: unknown };
-    if (problem.code === "overloaded" && load === true) {
-        const ms = Number(retryAfterMs);
+    if (problem.code === "overloaded" && problem.load === true) {
+        const ms = Number(problem.retryAfterMs);
         return { error: problem, unsure: false, pauseMs: ms > 0 ? ms : pauseMs, isLoad: true };
     }
     if (SUSPENDING.has(problem.code)) {

@@ -18,6 +18,8 @@ export class Problem extends Error implements ProblemDocument {
     declare readonly rights?: NonNullable<ProblemDocument["rights"]>;
     declare readonly home?: NonNullable<ProblemDocument["home"]>;
     declare readonly failover?: NonNullable<ProblemDocument["failover"]>;
+    declare readonly load?: boolean;
+    declare readonly retryAfterMs?: number;
     declare readonly storedIn?: number;
     declare readonly violations?: NonNullable<ProblemDocument["violations"]>;
     declare readonly shard?: number;
