@@ -134,7 +134,8 @@ class Assembler:
         operation["parameters"] = operation.get("parameters", []) + causal + logged + audited
         operation["parameters"] += [ref("parameters", "IdempotencyRegion")] if routes.takes_key(operation) else []
         operation["parameters"] += [ref("parameters", "ShardHeader"), ref("parameters", "Shard")]
-        if ref("parameters", "Prefer") not in operation["parameters"]:  # last, as positional arguments must be
+        if not any(each.get("name") == "Prefer" or each == ref("parameters", "Prefer")
+                   for each in operation["parameters"]):  # last, as positional arguments must be
             operation["parameters"].append(ref("parameters", "Prefer"))
         operation["security"] = [{"bearer": []}] if scope else []
         if scope:

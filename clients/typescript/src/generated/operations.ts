@@ -61,8 +61,8 @@ export interface Operations {
         cursor?: Api.Name | undefined; prefer?: string | undefined }; result: Api.ErasureList };
     /** Read the event feed: `GET /events`. */
     getFeed: { arguments: { since?: string | undefined; type?: string | undefined; id?: string | undefined;
-        wait?: number | undefined; actor?: string | undefined; prefer?: string | undefined; limit?: number | undefined;
-        prefer?: string | undefined }; result: Api.Feed };
+        wait?: number | undefined; actor?: string | undefined; prefer?: string | undefined; limit?: number | undefined
+        }; result: Api.Feed };
     /** Write events: `POST /events`. */
     postEvents: { arguments: { idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined;
         wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | undefined;
@@ -317,7 +317,7 @@ export const ROUTES = {
         false],
     getDashboardFile: ["GET", "/dashboard/{file}", [], ["If-None-Match", "Prefer"], false],
     listErasures: ["GET", "/erasures", ["type", "since", "limit", "cursor"], ["Prefer"], false],
-    getFeed: ["GET", "/events", ["since", "type", "id", "wait", "actor", "limit"], ["Prefer", "Prefer"], false],
+    getFeed: ["GET", "/events", ["since", "type", "id", "wait", "actor", "limit"], ["Prefer"], false],
     postEvents: ["POST", "/events", ["replayOnly"], ["Idempotency-Key", "Wait", "Stored-In", "Home",
         "Idempotency-Region", "Prefer"], true],
     getHistory: ["GET", "/events/{type}/{id}", ["from", "to", "actor", "eventType", "order", "limit", "cursor"],
