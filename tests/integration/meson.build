@@ -258,6 +258,8 @@ if get_option('b_sanitize') == 'none'
     ['backlog_memory', files('budgets/test_backlog_memory.py'), [], 240],
     ['background_work', files('budgets/test_background_work.py'), [], 240],
     ['procedure_memory', files('cache/test_procedure_memory.py'), [], 600],
+    ['neighbors_plain', files('storage/test_neighbors.py'), ['Neighbors.test_plain'], 600],
+    ['neighbors_compact', files('storage/test_neighbors.py'), ['Neighbors.test_compact'], 600],
     ['clocks', files('replication/test_clocks.py'), [], 240],
     ['clocks_removal', files('replication/test_clocks_removal.py'), [], 240],
     ['expiry_together', files('types/test_expiry_together.py'), [], 240],

@@ -98,13 +98,17 @@ int gs_removal_round_read(struct gs_removal_round *round) {
     const bool selects = round->stage == GS_STAGE_SELECT;
     int error = selects ? gs_history_borrow(round->config->history, &reader)
                         : gs_history_borrow_early(round->config->history, &reader);
-    if (error != 0) {
-        return error;
+    if (error == 0) {
+        error = selects ? select_states(round, reader) : read_records(round, reader);
+        gs_history_return(round->config->history, reader);
+        if (error == GS_ECORRUPT) {
+            gs_history_pool_note_damage(round->config->history);
+        }
     }
-    error = selects ? select_states(round, reader) : read_records(round, reader);
-    gs_history_return(round->config->history, reader);
-    if (error == GS_ECORRUPT) {
-        gs_history_pool_note_damage(round->config->history);
+    /* A reader also returns GS_EIO if a server is down or a table is locked, and then no disk has failed. */
+    if (error == GS_EIO && gs_store_engine_of(round->config->database_url, NULL)->is_server) {
+        return gs_problem_set(&round->problem, error, NULL,
+                              "the database server is unavailable or has rejected a read");
     }
     return error;
 }

@@ -27,7 +27,7 @@ class Recipes(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done)
 
     def recover(self, **settings):
-        _, enable, back_up, restore, finish = blocks("postgresql.md", "bash")
+        _, enable, back_up, restore, finish, *_ = blocks("postgresql.md", "bash")
         server = self.enterContext(Postgres())
         archive = os.path.join(server.directory, "archive")
         self.shell(server, enable, ARCHIVE=archive)
