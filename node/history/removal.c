@@ -12,6 +12,8 @@ enum {
     REWRITE_BYTES_MAX = 128 * 1024
 };
 
+static const uint64_t SHORTEST_MONTH_MS = UINT64_C(28) * 24 * 3600 * 1000;
+
 struct step {
     struct gs_removal_walk *walk;
     struct gs_history_reader *reader;
@@ -80,13 +82,13 @@ static int find_first_entry(struct step *step, uint64_t position, struct gs_slic
     return error == 0 && entry.position != position ? GS_ENOTFOUND : error;
 }
 
-/* Whether the index certainly lists the first change after the base. This takes a few lookups, whereas `entries_from`
- * may read a month. */
-static bool lists_first_change(struct step *step) {
+/* Whether the index certainly lists the first change after the position `after`. This takes a few lookups, whereas
+ * `entries_from` may read a month. */
+static bool lists_next_change(struct step *step, uint64_t after) {
     struct gs_buffer list = {0};
-    uint64_t position = step->base.position;
+    uint64_t position = after;
     int error = 0;
-    while (error == 0 && list.length == 0 && position < step->base.position + EMPTY_RECORDS_MAX) {
+    while (error == 0 && list.length == 0 && position < after + EMPTY_RECORDS_MAX) {
         error = step->reader->methods->versions(step->reader, ++position, &list);
     }
     const bool is_listed = error == 0 && find_first_entry(step, position, gs_slice_make(list.bytes, list.length)) == 0;
@@ -100,7 +102,7 @@ static int find_index_start(struct step *step, uint64_t *ret_position) {
     struct gs_located first = {0};
     uint64_t from = 0;
     int error = 0;
-    if (methods->entries_from != NULL && !lists_first_change(step)) {
+    if (methods->entries_from != NULL && !lists_next_change(step, step->base.position)) {
         error = gs_locate_record(step->reader, step->base.position + 1, &first);
         error = error != 0 ? error : methods->entries_from(step->reader, first.head.clock_last, &from);
     }
@@ -108,11 +110,38 @@ static int find_index_start(struct step *step, uint64_t *ret_position) {
     return error == GS_ENOTFOUND ? 0 : error; /* the log ends at its base */
 }
 
+/* Whether two records may be so far apart in time that a whole month lies between them. */
+static bool may_span_month(struct step *step, uint64_t first, uint64_t last) {
+    struct gs_located early = {0}, late = {0};
+    return gs_locate_record(step->reader, first, &early) != 0 || gs_locate_record(step->reader, last, &late) != 0 ||
+           gs_hlc_ms(late.head.clock_last) >= gs_hlc_ms(early.head.clock_last) + SHORTEST_MONTH_MS;
+}
+
+/* Whether the index certainly has every month between two records. It looks at one record or more of each month. */
+static bool lists_months(struct step *step, uint64_t first, uint64_t last) {
+    while (first + 1 < last && may_span_month(step, first, last)) {
+        uint64_t next = last;
+        do {
+            next = first + (next - first) / 2;
+        } while (next > first + 1 && may_span_month(step, first, next));
+        if (!lists_next_change(step, next - 1)) {
+            return false;
+        }
+        first = next;
+    }
+    return true;
+}
+
 /* The index lacks the versions after `walk->version`, whose records are not after the one at `position`. */
 static int note_gap(struct step *step, uint64_t position) {
     uint64_t until = position + 1;
     uint64_t start = UINT64_MAX;
     int error = step->walk->version == 0 ? find_index_start(step, &start) : 0;
+    if (error == 0 && start < until && step->reader->methods->entries_from != NULL) {
+        uint64_t last = 0, indexed = 0;
+        error = step->reader->methods->extent(step->reader, &last, &indexed);
+        start = error == 0 && lists_months(step, start, position < indexed ? position : indexed) ? start : until;
+    }
     until = start < until ? start : until;
     step->walk->scan_until = until > step->walk->scan_until ? until : step->walk->scan_until;
     return error;
