@@ -378,7 +378,9 @@ BEGIN
             late := run.day + interval '24 hours';
             at_name := run.name;
             at_number := CASE WHEN run.number <= above THEN 0 ELSE least(run.number, place) END;
-            IF at_number > 0 AND late <= since THEN -- times do not always follow numbers
+            -- The run began before the period, but times do not always follow numbers.
+            IF at_number > 0 AND since_ms > 0 AND since_ms / 60000 >
+                (SELECT minute FROM audit_forms WHERE number <= run.number ORDER BY number DESC LIMIT 1) THEN
                 at_number := audit_period_end(at_number, since_ms, until_ms);
             END IF;
         ELSE

@@ -154,14 +154,14 @@ class LargeDatabase:
         def search(query: str, count: int) -> Callable[[str], object]:
             return lambda _: self.search(query, count)
 
-        today = text(time.time() - 43200)
+        end = text(self.start + DAYS * 86400 + 60)
         middle = self.start + self.sessions // 2 * DAYS * 1440 // self.sessions * 60
         work = {"export": self.export,
                 "audit search by target": search("target=/state/player/steam:100&limit=200", 200),
                 "by a target without entries": search("target=/state/guild/", 0),
                 "by kind": search("kind=admin", len(OWN)),  # the exports
-                "since yesterday": search(f"kind=write&limit=1000&since={today}", 40 * len(OWN)),
-                "by subject, since yesterday": search(f"subject=game-1&since={today}", 0),
+                "since yesterday": search(f"kind=write&limit=1000&since={end}", 40 * len(OWN)),
+                "by subject, since yesterday": search(f"subject=game-1&since={end}", 0),
                 "in a past minute": search(f"since={text(middle)}&until={text(middle + 59)}&limit=100", 100)}
         work["erasure"] = self.erase
         self.play()
