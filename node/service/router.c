@@ -208,8 +208,9 @@ static int admit(struct gs_request *request, struct gs_response *response, struc
         !request->caller->admitted) {
         error = check_media_type(request, fault);
     }
-    if (error == 0 && (route->scopes & WRITES) != 0 && !gs_request_is_pipelined(request) &&
-        gs_gateway_is_overloaded(request->service->gateway)) {
+    if (error == 0 && (route->scopes & WRITES) != 0 &&
+        (gs_request_is_pipelined(request) ? gs_deadline_is_at_risk(request)
+                                          : gs_gateway_is_overloaded(request->service->gateway))) {
         error = gs_request_shed(request, NULL);
     }
     if (error != 0) {

@@ -66,7 +66,7 @@ static void end_frame(void) {
 
 static void run_phase(double rate, double begin, double end) {
     for (double due = begin; now() < end; end_frame()) {
-        while (rate > 0 && due <= now() && due < end) {
+        for (const double frame = now(); rate > 0 && due <= frame && due < end;) { /* a late frame still polls */
             buy(next_number++, due);
             due += 1 / rate;
         }

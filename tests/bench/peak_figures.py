@@ -165,6 +165,13 @@ def print_seconds(calls: list[Call]) -> None:
               f"{percentile(due, 0.9):.3f} s (90%): {dict(collections.Counter(call.outcome for call in due))}")
 
 
+def print_queues(node: Any) -> None:
+    found = re.findall(r'^gs_queue_wait_seconds\{queue="(\w+)"\} (\S+)$', node.call("GET", "/metrics").body.decode(),
+                       re.MULTILINE)
+    print(f"the queues of {node.region}:", *(f"{name} {wait} s" for name, wait in found if float(wait) >= 0.1),
+          flush=True)
+
+
 def measure(cluster: Any, options: argparse.Namespace, in_progress: int) -> tuple[list[Call], str]:
     first = play(cluster, options.client, 0, (-in_progress, WARM_UP + MEASURING))
     capacity = rate_between(first, WARM_UP, WARM_UP + MEASURING)
@@ -174,7 +181,10 @@ def measure(cluster: Any, options: argparse.Namespace, in_progress: int) -> tupl
         playing = pool.submit(play, cluster, options.client, SECOND_RUN, (capacity / 2, BEFORE), (5 * capacity, PEAK),
                               (capacity / 2, AFTER))
         while not playing.done():
-            fenced |= {node.region for node in cluster if node.status()["fenced"]}
+            with contextlib.suppress(OSError):  # a node that has collapsed still logs its fence
+                fenced |= {node.region for node in cluster if node.status()["fenced"]}
+                if options.verbose:
+                    print_queues(next(iter(cluster)))
             time.sleep(1)
     calls = playing.result()
     fenced |= {node.region for node in cluster if '"event":"fenced"' in node.log()}

@@ -4,6 +4,8 @@
 #include "node/core/log/group.h"
 #include "node/core/replica.h"
 
+#include <string.h>
+
 enum {
     TARGET_MS = 250, /* for a commit, in addition to the store's fixed latency */
     WINDOW_MIN = 4096,
@@ -26,9 +28,10 @@ static uint64_t larger(uint64_t a, uint64_t b) {
     return a > b ? a : b;
 }
 
-/* Here and below, the better of the last two commits counts, so a single stall changes nothing. */
+/* Here and below, the best of the last commits counts, so a single stall changes nothing. */
 static uint64_t window_bytes(const struct gs_congestion *congestion) {
-    return larger(WINDOW_MIN, larger(congestion->windows[0], congestion->windows[1]));
+    const uint64_t *windows = congestion->windows;
+    return larger(WINDOW_MIN, larger(larger(windows[0], windows[1]), larger(windows[2], windows[3])));
 }
 
 static bool is_congested(const struct gs_core *core) {
@@ -50,6 +53,27 @@ static bool is_measured(const struct gs_core *core) {
                                       took_ms + smaller(larger(2 * took_ms, MEMORY_MIN_MS), MEMORY_MAX_MS);
 }
 
+/* A smaller window does not shorten the fixed latency of a distant store, or of a process that waits for a CPU. That is
+ * the time of a commit that could not have been smaller, or else the intercept of the line through two commits. */
+static void estimate_latency(struct gs_congestion *congestion, uint64_t bytes, uint64_t took_ms, bool is_least) {
+    const uint64_t small = smaller(bytes, congestion->other_bytes);
+    const uint64_t large = larger(bytes, congestion->other_bytes);
+    const bool differs = 4 * small < 3 * large;
+    if (is_least) {
+        congestion->fixed_ms = smaller(took_ms, congestion->took_ms[0]);
+    } else if (differs) {
+        const uint64_t small_ms = small == bytes ? took_ms : congestion->other_ms;
+        const uint64_t large_ms = small == bytes ? congestion->other_ms : took_ms;
+        const uint64_t variable_ms = large_ms > small_ms ? (large_ms - small_ms) * small / (large - small) : 0;
+        const uint64_t intercept_ms = smaller(small_ms - smaller(variable_ms, small_ms), large_ms);
+        congestion->fixed_ms = (congestion->fixed_ms + intercept_ms) / 2;
+    }
+    if (differs) {
+        congestion->other_bytes = bytes;
+        congestion->other_ms = took_ms;
+    }
+}
+
 void gs_congestion_note_commit(struct gs_core *core) {
     GS_ASSERT(core->log.in_flight);
     struct gs_congestion *congestion = &core->log.congestion;
@@ -57,9 +81,8 @@ void gs_congestion_note_commit(struct gs_core *core) {
     const uint64_t took_ms = flight_ms(core);
     const uint64_t bytes = core->log.sealed_bytes;
     const uint64_t events = group->own_count > 0 ? group->own_last_seq - group->own_first_seq + 1 : 0;
-    /* The time of a commit that could not have been smaller is the fixed latency. */
     const bool is_least = bytes < WINDOW_MIN / 2 || (group->record_count == 1 && events == 1);
-    congestion->fixed_ms = smaller(took_ms, is_least ? congestion->took_ms[0] : congestion->fixed_ms);
+    estimate_latency(congestion, bytes, took_ms, is_least);
     const uint64_t target_ms = TARGET_MS + congestion->fixed_ms * 3 / 2;
     if (!is_least && took_ms > congestion->fixed_ms + target_ms / 2 && congestion->took_ms[0] > TARGET_MS / 4) {
         congestion->until_mono_ms = core->mono_ms + larger(CONGESTED_MS, smaller(2 * took_ms, MEMORY_MAX_MS));
@@ -68,7 +91,7 @@ void gs_congestion_note_commit(struct gs_core *core) {
     congestion->served = is_saturated ? congestion->served - congestion->served / 4 + events : 0;
     congestion->served_ms = is_saturated ? congestion->served_ms - congestion->served_ms / 4 + took_ms : 0;
     congestion->slow_count = is_flight_slow(core) ? congestion->slow_count + 1 : 0;
-    congestion->windows[1] = congestion->windows[0];
+    memmove(congestion->windows + 1, congestion->windows, sizeof congestion->windows - sizeof congestion->windows[0]);
     congestion->windows[0] = bytes * target_ms / larger(took_ms, 1);
     congestion->took_ms[1] = congestion->took_ms[0];
     congestion->took_ms[0] = took_ms;

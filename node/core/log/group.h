@@ -36,7 +36,8 @@ struct gs_group {
 
 /* The state of the module congestion.h. */
 struct gs_congestion {
-    uint64_t took_ms[2], windows[2]; /* of the last two commits, newest first */
+    uint64_t took_ms[2], windows[4]; /* of the last commits, newest first */
+    uint64_t other_bytes, other_ms;  /* an earlier commit, with which those of a different size are compared */
     uint64_t fixed_ms;               /* the part of a commit's time that does not depend on its size */
     uint64_t served, served_ms;      /* decaying sums: own events that were stored during a backlog, and their time */
     uint64_t slow_count;             /* consecutive slow commits */

@@ -133,9 +133,10 @@ static bool must_reject(struct gs_gateway *gateway, int64_t now_ms) {
     return gs_overload_sample(&gateway->overload, &gateway->admission, processor_ms, front_ms, now_ms);
 }
 
-/* Operators need the status during an overload, and clients need the empty read to find an heir. */
+/* Operators need the status during an overload, and clients must be able to find a region's heir. */
 static bool is_always_taken(const struct gs_command *command) {
-    return command->kind == GS_COMMAND_STATUS || (command->kind == GS_COMMAND_READ && command->request.read.count == 0);
+    return command->kind == GS_COMMAND_STATUS ||
+           (command->kind == GS_COMMAND_READ && command->request.read.region.length > 0);
 }
 
 /* 0, or why the command is not taken. */

@@ -25,6 +25,7 @@ enum {
     RETRY_MS = 1,              /* while the gateway rejects commands */
     DEADLINE_STEP_MS = 2,      /* the least time between two scans of the deadlines */
     SHED_STEP_MS = 20,         /* the same for the commands that the gateway has not accepted */
+    METER_MS = 500,            /* the gateway's rate is measured for at least this long */
     PATIENCE_SHARE = 4,        /* such a command waits for this share of its deadline */
     FULL_PATIENCE_SHARE = 32   /* or for this one, while later requests age unseen in the socket */
 };
@@ -87,6 +88,9 @@ struct gs_pipelines {
     uint64_t now_ms;            /* monotonic, during gs_pipelines_work */
     uint64_t give_up_ms;        /* monotonic: until then rejected commands are retried; 0: the last one was accepted */
     uint64_t shed_ms;           /* monotonic: when `outgoing` may be scanned again */
+    uint64_t outgoing_count;
+    /* The commands that the gateway has accepted since `metered_ms`, while others had to wait. */
+    uint64_t metered_count, metered_ms;
     struct call_list spare;
     uint32_t spare_count;
     struct gs_buffer scratch;
@@ -120,8 +124,8 @@ static bool has_left(void *context) {
 }
 
 /* The gateway takes such a command during an overload, so it passes the others. */
-static bool is_empty_read(const struct gs_command *command) {
-    return command->kind == GS_COMMAND_READ && command->request.read.count == 0;
+static bool asks_for_heir(const struct gs_command *command) {
+    return command->kind == GS_COMMAND_READ && command->request.read.region.length > 0;
 }
 
 /* The command is request.steps.command. It joins the queue before gs_ordering_submit can release its successor. */
@@ -129,7 +133,8 @@ static void on_command(void *context) {
     struct call *call = context;
     struct gs_pipelines *all = call->pipeline->all;
     struct gs_command *command = call->request.steps.command;
-    if (is_empty_read(command)) {
+    all->outgoing_count++;
+    if (asks_for_heir(command)) {
         STAILQ_INSERT_HEAD(&all->outgoing, call, queued);
         return;
     }
@@ -280,6 +285,12 @@ static bool is_unwanted(const struct call *call) {
     return (call->pipeline->rejects && !call->has_written) || (call->pipeline->ends_takes && call->is_take);
 }
 
+/* Returns how long a new command is expected to wait for the gateway, or 0 if that is unknown. */
+static uint64_t expected_wait_ms(const struct gs_pipelines *all) {
+    const uint64_t metered_ms = all->metered_ms != 0 ? all->now_ms - all->metered_ms : 0;
+    return metered_ms >= METER_MS ? all->outgoing_count * metered_ms / (all->metered_count + 1) : 0;
+}
+
 /* A write that is returned after a cancellation or rejection fails with the error that the core has set. */
 static void run(struct call *call) {
     struct gs_pipeline *pipeline = call->pipeline;
@@ -294,6 +305,7 @@ static void run(struct call *call) {
             (void)gs_problem_set(&call->request.fault.problem, GS_ETIMEOUT, NULL,
                                  "the connection closed before the request could start");
         }
+        call->request.expected_wait_ms = expected_wait_ms(pipeline->all);
         call->caller.request_us = pipeline->request_us;
         pipeline->request_us = call->request.begun_us;
         proceed(call, gs_service_submit(pipeline->all->service, &call->caller, &call->request, completion));
@@ -325,6 +337,17 @@ static void run_all(struct gs_pipelines *all) {
     }
 }
 
+/* Call when the gateway makes a command wait. Older counts weigh less. */
+static void meter_gateway(struct gs_pipelines *all) {
+    if (all->metered_ms == 0) {
+        all->metered_ms = all->now_ms;
+        all->metered_count = 0;
+    } else if (all->now_ms - all->metered_ms > 2 * (uint64_t)METER_MS) {
+        all->metered_ms += (all->now_ms - all->metered_ms) / 2;
+        all->metered_count /= 2;
+    }
+}
+
 /* Rejects the commands that have waited for the gateway so long that their deadline is at risk. */
 static void shed_commands(struct gs_pipelines *all) {
     struct call_queue waiting = STAILQ_HEAD_INITIALIZER(waiting);
@@ -339,6 +362,7 @@ static void shed_commands(struct gs_pipelines *all) {
         if (command->deadline_mono_ms != 0 &&
             all->now_ms >= begun_ms + (command->deadline_mono_ms - begun_ms) / share) {
             command->error = gs_command_shed(command);
+            all->outgoing_count--;
             STAILQ_INSERT_TAIL(&all->runnable, call, queued);
         } else {
             STAILQ_INSERT_TAIL(&all->outgoing, call, queued);
@@ -351,12 +375,14 @@ static void submit_commands(struct gs_pipelines *all) {
     while (!STAILQ_EMPTY(&all->outgoing)) {
         struct call *call = STAILQ_FIRST(&all->outgoing);
         struct gs_steps *steps = &call->request.steps;
-        const bool is_exempt = is_empty_read(steps->command);
+        const bool is_exempt = asks_for_heir(steps->command);
         STAILQ_REMOVE_HEAD(&all->outgoing, queued); /* first: the completion may come at once, and uses the link */
         steps->pending.waiting.will_retry =
             steps->command->player.length == 0 && /* it would hold up those of servers */
             (all->give_up_ms == 0 || all->now_ms < all->give_up_ms);
         if (gs_gateway_submit(all->service->gateway, steps->command, &steps->pending)) {
+            all->outgoing_count--;
+            all->metered_count++;
             all->give_up_ms = is_exempt ? all->give_up_ms : 0;
             continue;
         }
@@ -364,12 +390,17 @@ static void submit_commands(struct gs_pipelines *all) {
             all->give_up_ms = all->give_up_ms != 0 ? all->give_up_ms : all->now_ms + GS_PIPELINE_OVERLOAD_MS;
             gs_queue_delay_note(GS_QUEUE_WEBSOCKET, call->request.begun_us / 1000, all->now_ms);
             STAILQ_INSERT_HEAD(&all->outgoing, call, queued);
+            meter_gateway(all);
             if (all->now_ms >= all->shed_ms) {
                 shed_commands(all);
             }
             return;
         }
+        all->outgoing_count--;
         STAILQ_INSERT_TAIL(&all->runnable, call, queued);
+    }
+    if (all->now_ms > all->shed_ms + METER_MS) {
+        all->metered_ms = 0; /* nothing has had to wait lately */
     }
 }
 
@@ -404,6 +435,7 @@ static bool take_completed(struct gs_pipelines *all) {
 
 int64_t gs_pipelines_work(struct gs_pipelines *pipelines) {
     if (pipelines->count == 0) {
+        pipelines->metered_ms = 0;
         return -1;
     }
     pipelines->now_ms = gs_mono_ms();

@@ -8,6 +8,8 @@
 /* This share of a deadline is left for the way to the node and back. */
 enum { DIGITS_MAX = 9, MARGIN_SHARE = 10, MARGIN_MAX_MS = 250 };
 
+enum { QUEUE_SHARE = 8 /* this share of a deadline may be planned for the front's queue */ };
+
 void gs_deadline_read(struct gs_request *request) {
     const struct gs_slice text = gs_request_preference(request, "deadline");
     uint64_t ms = 0;
@@ -18,6 +20,11 @@ void gs_deadline_read(struct gs_request *request) {
     }
     const uint64_t margin_ms = ms / MARGIN_SHARE < MARGIN_MAX_MS ? ms / MARGIN_SHARE : MARGIN_MAX_MS;
     request->deadline_ms = is_valid ? request->begun_us / 1000 + ms - margin_ms : 0;
+}
+
+bool gs_deadline_is_at_risk(const struct gs_request *request) {
+    return request->deadline_ms != 0 &&
+           request->begun_us / 1000 + QUEUE_SHARE * request->expected_wait_ms > request->deadline_ms;
 }
 
 int gs_deadline_check(struct gs_request *request) {

@@ -13,6 +13,8 @@ void gs_deadline_read(struct gs_request *request);
 static inline uint64_t gs_deadline_ms(const struct gs_request *request) {
     return request->is_applied || request->response.streamed ? 0 : request->deadline_ms;
 }
+/* True if the front's queue would take too much of the request's time. A write is then rejected before it is parsed. */
+bool gs_deadline_is_at_risk(const struct gs_request *request);
 /* Returns 0, or rejects a request whose deadline has passed. */
 int gs_deadline_check(struct gs_request *request);
 /* Does the same for a routed request whose handler is about to run. */

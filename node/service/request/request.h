@@ -49,8 +49,9 @@ struct gs_request_head {
 struct gs_request {
     /* The protocol handler (front) sets the following members. */
     struct gs_request_head head;
-    struct gs_slice body;     /* set after GS_REQUEST_NEEDS_BODY; it may be allocated in `arena` */
-    struct gs_memory *memory; /* for the arena and the response; NULL: libc's allocator */
+    struct gs_slice body;      /* set after GS_REQUEST_NEEDS_BODY; it may be allocated in `arena` */
+    uint64_t expected_wait_ms; /* how long the front expects to hold the request's command back; usually 0 */
+    struct gs_memory *memory;  /* for the arena and the response; NULL: libc's allocator */
     struct {
         /* `body` in the canonical encoding (globalstate/codec.h), in `arena`; empty unless it was parsed in advance */
         struct gs_slice value;

@@ -91,8 +91,8 @@ class Deadlines(unittest.TestCase):
             node.write("t/first", increment("/n"))
             wait_for("room", lambda: ask_for_room(node).status == 200)
             database.query(SLOW_LOG.format("length(NEW.record) / 25000.0", "ROW"))
-            node.write("t/first", increment("/n"))
-            node.write("t/first", increment("/n"))
+            for _ in range(4):  # the node measures the store
+                node.write("t/first", increment("/n"))
             texts = [os.urandom(500).hex() for _ in range(500)]
             with WebSocket(node.stream_port, token(), timeout=60) as socket:
                 responses = socket.pipeline(*[("PATCH", f"/state/u/{number}", patch(assign("/text", text)),
