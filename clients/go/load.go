@@ -10,7 +10,8 @@ import (
 // The rules for overloaded regions, as in section 16 of the specification.
 const (
 	linger      = 3 * time.Second // longer than any backoff, so that the retries of one call belong to one overload
-	freeRetries = 2 * time.Second
+	judgeAfter  = 5 * time.Second // by then, the attempts that began an overload have ended, and show the region's speed
+	burstPeriod = time.Second
 	retryBudget = 10
 	regainAfter = 500 * time.Millisecond
 	leavePause  = 10 * time.Second
@@ -24,6 +25,15 @@ type load struct {
 	turn      int // selects the next region to ask for room
 	asksAt    time.Time
 	fullAt    time.Time // when the budget of retries is full again
+}
+
+// overload is a region's latest overload.
+type overload struct {
+	since, until            time.Time
+	patience                time.Duration // the longest time that a call had left when it joined the backlog
+	burst                   int           // the calls of its first second that have joined the backlog
+	backlog, served, tokens int
+	hasReads, isHopeless    bool
 }
 
 var askRoom = &request{
@@ -60,31 +70,68 @@ func (c *Client) noteLoad(r *region, problem *Problem, a *attempt) {
 	c.load.mutex.Lock()
 	defer c.load.mutex.Unlock()
 	now := time.Now()
-	if !now.Before(r.overloadedUntil) {
-		r.overloadedSince, c.load.asksAt = now, later(c.load.asksAt, now.Add(jittered(leavePause)))
+	if !now.Before(r.overload.until) {
+		r.overload, c.load.asksAt = overload{since: now}, later(c.load.asksAt, now.Add(jittered(leavePause)))
 	}
-	r.overloadedUntil = later(r.overloadedUntil, now.Add(a.retryAfter+linger))
+	r.overload.until = later(r.overload.until, now.Add(a.retryAfter+linger))
 }
 
 func (l *load) isOverloaded(r *region) bool {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	return time.Now().Before(r.overloadedUntil)
+	return time.Now().Before(r.overload.until)
 }
 
-// takeRetry reports whether the budget allows a retry in the overloaded region.
-func (l *load) takeRetry(r *region) bool {
+// join adds a call to the region's backlog, which may make the overload hopeless.
+func (l *load) join(r *region, reads bool, began, deadline time.Time) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	if time.Since(r.overloadedSince) < freeRetries {
-		return true
+	o := &r.overload
+	o.backlog, o.hasReads = o.backlog+1, o.hasReads || reads
+	if began.Sub(o.since) < burstPeriod {
+		o.burst++
 	}
-	fullAt := later(l.fullAt, time.Now()).Add(regainAfter)
-	if time.Until(fullAt) > retryBudget*regainAfter {
-		return false
+	if left := time.Until(deadline); left > o.patience {
+		o.patience = left
 	}
-	l.fullAt = fullAt
-	return true
+	if age := time.Since(o.since); age >= judgeAfter && o.backlog > 2*o.burst &&
+		3*float64(o.backlog)*age.Seconds() > 2*float64(o.served+retryBudget)*o.patience.Seconds() {
+		o.isHopeless = true
+	}
+}
+
+// serve records a final response.
+func (l *load) serve(r *region, reads, isBacklog bool) {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	o := &r.overload
+	if o.isHopeless || (reads && !o.hasReads) {
+		return
+	}
+	if o.served++; isBacklog && o.backlog > 0 {
+		o.backlog--
+	}
+	if o.tokens += 2; o.tokens > o.backlog {
+		o.tokens = o.backlog
+	}
+}
+
+// takeToken decides about a retry after a load rejection. A call that is held waits, or ends if that is hopeless.
+func (l *load) takeToken(r *region) (isHeld, isHopeless bool) {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	o, now := &r.overload, time.Now()
+	switch fullAt := later(l.fullAt, now).Add(regainAfter); {
+	case !now.Before(o.until):
+	case o.tokens > 0:
+		o.tokens--
+	case fullAt.Sub(now) <= retryBudget*regainAfter:
+		l.fullAt = fullAt
+	default:
+		o.until = later(o.until, now.Add(linger))
+		return true, o.isHopeless
+	}
+	return false, false
 }
 
 // reviewLoad may ask another region for room, in the background, after an attempt in r.

@@ -28,7 +28,7 @@ type region struct {
 	asking     chan struct{} // a lock, held by the call that asks for the region's heir
 	answer     heirAnswer    // protected by asking
 
-	overloadedSince, overloadedUntil time.Time // protected by the mutex of Client.load
+	overload overload // protected by the mutex of Client.load
 
 	mutex          sync.Mutex
 	name           string // the Idempotency-Region of the latest response that had one

@@ -84,6 +84,7 @@ type progress struct {
 	uncertain *region  // the first region that may have applied the write, or nil
 	several   bool     // another region may also have applied it
 	problem   *Problem // the last one that was not final
+	isBacklog bool     // the call has joined the backlog of an overload
 }
 
 // retry makes attempts until one is final. earlier is set if an earlier call with this key was uncertain.
@@ -95,7 +96,7 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 	}
 	namesRegion := r.headers[keyHeader] != "" && !r.reads && !r.isRepeatable()
 	canResend := r.headers[keyHeader] != "" || r.polls || (r.method != "POST" && r.method != "PATCH")
-	shard, answeredAt := c, time.Now()
+	shard, began, answeredAt := c, time.Now(), time.Now()
 	next := func() *region {
 		if p.pinned != nil {
 			return shard.regions[p.pinned.index]
@@ -146,6 +147,9 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 		}
 		if target != nil {
 			shard.reviewLoad(target, a.isLoad)
+			if a.class == final {
+				shard.load.serve(target, r.reads, p.isBacklog)
+			}
 		}
 		problem, _ := a.err.(*Problem)
 		var delay time.Duration
@@ -180,12 +184,24 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 		if err := c.stopped(ctx); err != nil {
 			return nil, c.unanswered(r, p, err)
 		}
-		needsBudget := a.isLoad && next() == region && p.uncertain == nil && !r.polls
-		if (p.uncertain != nil && !canResend) || delay >= time.Until(deadline) ||
-			(needsBudget && !shard.load.takeRetry(region)) {
+		needsToken := a.isLoad && p.uncertain == nil && !r.polls
+		if needsToken && !p.isBacklog {
+			shard.load.join(region, r.reads, began, deadline)
+			p.isBacklog = true
+		}
+		if (p.uncertain != nil && !canResend) || delay >= time.Until(deadline) {
 			return nil, c.unanswered(r, p, a.err)
 		}
-		c.sleep(ctx, delay)
+		for c.sleep(ctx, delay); needsToken && c.stopped(ctx) == nil; c.sleep(ctx, delay) {
+			isHeld, isHopeless := shard.load.takeToken(next())
+			if !isHeld {
+				break
+			}
+			count++
+			if delay = backoff(count); isHopeless || delay >= time.Until(deadline) {
+				return nil, c.unanswered(r, p, a.err)
+			}
+		}
 	}
 }
 

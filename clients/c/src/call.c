@@ -286,6 +286,12 @@ static int attempt(struct gs_async *client, struct call *call) {
         gs_task_schedule(&call->task, 0);
         return 0;
     }
+    uint32_t delay_ms = 0;
+    if (gs_retry_is_held(&client->policy, &call->retry, &delay_ms)) {
+        call->state = delay_ms > 0 ? DELAYED : REJECTED;
+        gs_task_schedule(&call->task, delay_ms > 0 ? gs_system_ms() + delay_ms : 0);
+        return 0;
+    }
     if (!share_question(client, call)) {
         return 0;
     }

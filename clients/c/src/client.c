@@ -315,7 +315,11 @@ static int try_until_final(struct gs_client *client, struct gs_client **shard, c
         if (!client->is_listening && gs_retry_takes_loss(&(*shard)->policy, retry, request, &client->response)) {
             return 0;
         }
-        error = try_once(client, *shard, request, &delay_ms);
+        if (gs_retry_is_held(&(*shard)->policy, retry, &delay_ms)) {
+            error = delay_ms > 0 ? GS_RETRY : 0;
+        } else {
+            error = try_once(client, *shard, request, &delay_ms);
+        }
     }
     return error;
 }

@@ -224,6 +224,7 @@ int gs_retry_begin(struct gs_policy *policy, struct gs_retry *retry, const struc
         .type_hash = type_length > 0 ? gs_text_hash(type, type_length) : 0,
         .wait_ms = wait_ms,
         .asks_ms = gs_system_ms() + ASK_HEIR_AFTER_MS,
+        .began_ms = gs_system_ms(),
         .answered_ms = gs_system_ms(),
         .is_polling = gs_request_is_take_or_done(request),
         .is_action = gs_request_is_action(request),
@@ -274,6 +275,17 @@ static struct gs_region *choose(struct gs_policy *policy, struct gs_region *pinn
         best = policy->regions[i].suspended_until_ms < best->suspended_until_ms ? &policy->regions[i] : best;
     }
     return pinned != NULL ? pinned : best;
+}
+
+bool gs_retry_is_held(struct gs_policy *policy, struct gs_retry *retry, uint32_t *ret_delay_ms) {
+    const uint64_t now = gs_system_ms();
+    struct gs_region *region = choose(policy, retry->pinned, now);
+    retry->needs_token = retry->needs_token && !gs_load_take_token(policy, region);
+    if (retry->needs_token) {
+        const uint32_t delay_ms = gs_policy_backoff_ms(policy, retry->attempts++);
+        *ret_delay_ms = region->overload.is_hopeless || now + delay_ms >= retry->end_ms ? 0 : delay_ms;
+    }
+    return retry->needs_token;
 }
 
 uint32_t gs_retry_choose(struct gs_policy *policy, struct gs_retry *retry) {
@@ -399,21 +411,24 @@ static bool note_heir(struct gs_policy *policy, struct gs_retry *retry, bool is_
     return !is_pending;
 }
 
-/* Applies the rules for overload to the class and the delay of an attempt. Returns true after a load rejection. */
-static bool note_load(struct gs_policy *policy, const struct gs_retry *retry, enum gs_sent sent,
+/* Applies the rules for overload to the class and the delay of an attempt. */
+static void note_load(struct gs_policy *policy, struct gs_retry *retry, enum gs_sent sent,
                       const struct gs_client_response *response, int *flags, uint32_t *delay_ms) {
     const bool is_load = gs_load_is_rejection(retry->code, response, delay_ms);
     const uint64_t now = gs_system_ms();
     if (is_load) {
         gs_load_note(policy, retry->region, *delay_ms);
     }
-    if (is_load || (sent == GS_SENT_MAYBE && now < retry->region->overloaded_until_ms)) {
+    retry->needs_token = is_load && !retry->uncertain && !retry->is_polling;
+    if (retry->needs_token && !retry->is_backlog) {
+        gs_load_join(retry);
+    }
+    if (is_load || (sent == GS_SENT_MAYBE && now < retry->region->overload.until_ms)) {
         *flags &= ~SUSPENDS;
     }
     if (retry->region == choose(policy, NULL, now)) {
         gs_load_review(policy, retry->region, is_load);
     }
-    return is_load;
 }
 
 int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_sent sent,
@@ -439,7 +454,7 @@ int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_
                                           : SUSPENDS | (sent == GS_SENT_NOT ? NOT_APPLIED : UNCERTAIN);
     flags = retry->is_repaired || (response->status >= 400 && strcmp(failover, "pending") == 0) ? NOT_APPLIED : flags;
     uint32_t retry_after_ms = response->retry_after_ms;
-    const bool is_load = note_load(policy, retry, sent, response, &flags, &retry_after_ms);
+    note_load(policy, retry, sent, response, &flags, &retry_after_ms);
     if (retry->asks_name && retry->asks_heir) {
         *ret_delay_ms = 0;
         if (note_heir(policy, retry, flags == 0, failover) && gs_system_ms() < retry->end_ms) {
@@ -454,6 +469,7 @@ int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_
         return GS_RETRY;
     }
     if (flags == 0) {
+        gs_load_serve(retry);
         region->failures = 0;
         region->suspended_until_ms = 0;
         return !retry->uncertain || settles(retry, response->status) ? 0 : gs_retry_abandon(policy, retry, false);
@@ -469,9 +485,7 @@ int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_
     uint32_t delay_ms = gs_policy_backoff_ms(policy, retry->attempts++);
     delay_ms = retry_after_ms > delay_ms ? retry_after_ms : delay_ms;
     delay_ms = retry->is_repaired || (next != region && next->suspended_until_ms <= now) ? 0 : delay_ms;
-    const bool needs_budget = is_load && next == region && !retry->uncertain && !retry->is_polling;
-    if ((retry->uncertain && !retry->may_repeat) || now + delay_ms >= retry->end_ms ||
-        (needs_budget && !gs_load_take_retry(policy, region))) {
+    if ((retry->uncertain && !retry->may_repeat) || now + delay_ms >= retry->end_ms) {
         int error = gs_retry_abandon(policy, retry, false);
         bool has_problem = retry->code[0] != '\0' && (!retry->uncertain || strcmp(retry->code, "not_yet_stored") == 0);
         return has_problem ? 0 : error;

@@ -7,13 +7,22 @@
 
 enum { GS_VOLATILE_TYPES = 16, GS_UNCERTAIN_KEYS = 10000, GS_RETRY = 1, GS_QUESTION_MS = 2000 };
 
+/* A region's latest overload (rules 16.2 and 16.3). */
+struct gs_overload {
+    uint64_t since_ms, until_ms;
+    uint64_t patience_ms; /* the longest time that a call had left when it joined the backlog */
+    uint64_t burst;       /* the calls of its first second that have joined the backlog */
+    uint64_t backlog, served, tokens;
+    bool has_reads, is_hopeless;
+};
+
 struct gs_region {
     struct gs_text url;
     uint64_t suspended_until_ms;
     uint32_t failures;              /* the number of consecutive failures */
     char name[GS_REGION_NAME_SIZE]; /* the Idempotency-Region of the latest response that had one, or "" */
     bool is_known;                  /* `name` is set, or the node sends none */
-    uint64_t overloaded_since_ms, overloaded_until_ms;
+    struct gs_overload overload;
     /* The latest answer to the question for the heir of `name`. `other` and `is_pending` are as in gs_retry. */
     struct {
         char name[GS_REGION_NAME_SIZE];
@@ -78,6 +87,9 @@ struct gs_retry {
     bool asks_name;                 /* it does so to learn the region's name */
     bool asks_room;                 /* the call only asks `pinned` for room, in one attempt */
     bool is_polling;                /* the call is a `take` or `done` */
+    bool needs_token;               /* the next attempt follows a load rejection, and has no token yet */
+    uint64_t began_ms;              /* when the call began */
+    bool is_backlog;                /* the call has joined the backlog of an overload */
     bool is_repaired;               /* the attempt's causal token covered lost writes, and was replaced */
     bool uncertain;                 /* a region may have applied the write */
     struct gs_region *uncertain_in; /* the region that may have applied the write, or NULL if several may have */
@@ -130,8 +142,12 @@ bool gs_policy_is_transient(int error, const struct gs_reply *reply);
 bool gs_load_is_rejection(const char *code, const struct gs_client_response *response, uint32_t *ret_delay_ms);
 /* Begins or extends the region's overload after a load rejection. */
 void gs_load_note(struct gs_policy *policy, struct gs_region *region, uint32_t delay_ms);
-/* Returns false if the budget allows no retry in the overloaded region. */
-bool gs_load_take_retry(struct gs_policy *policy, const struct gs_region *region);
+/* Adds the call to the backlog of retry->region, which may make the overload hopeless. */
+void gs_load_join(struct gs_retry *retry);
+/* Records a final response of retry->region. */
+void gs_load_serve(const struct gs_retry *retry);
+/* Takes a token for a retry in the region. Returns false if the call must wait, or end if the overload is hopeless. */
+bool gs_load_take_token(struct gs_policy *policy, struct gs_region *region);
 /* May set load.candidate after an attempt in the region that new calls use. `is_rejected` means a load rejection. */
 void gs_load_review(struct gs_policy *policy, const struct gs_region *region, bool is_rejected);
 /* Moves new calls to a region that has room. */
@@ -153,6 +169,9 @@ void gs_retry_recall(const struct gs_policy *policy, struct gs_retry *retry);
 /* Returns true if another call's answer about the heir serves this one. If `asks_heir` is then still set, no region
  * decides the write yet. Requires `asks_heir`. */
 bool gs_retry_shares_answer(struct gs_retry *retry);
+/* Returns true if the call lacks a token for its next attempt. It then asks again after the delay. If that is 0, it
+ * ends with its last response. */
+bool gs_retry_is_held(struct gs_policy *policy, struct gs_retry *retry, uint32_t *ret_delay_ms);
 /* Selects retry->region for the next attempt, and returns that attempt's timeout. */
 uint32_t gs_retry_choose(struct gs_policy *policy, struct gs_retry *retry);
 /* Sets retry->name for an attempt in retry->region, or `asks_name` and `preparing` if the name is not known yet. */

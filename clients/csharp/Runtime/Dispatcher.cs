@@ -198,6 +198,8 @@ namespace GlobalState
                     await PlaceHeldTokensAsync(progress, cancel).ConfigureAwait(false);
             }
             Dispatcher target = this;
+            long began = Timing.Now;
+            bool isBacklog = false;
             for (int retry = 0; ; retry++)
             {
                 ThrowIfCanceled(cancel);
@@ -220,6 +222,7 @@ namespace GlobalState
                 if (attempt.Outcome == Outcome.Final)
                 {
                     link.Calls.Clear();
+                    target.load.Serve(link.Index, call.IsRead, isBacklog);
                     if (attempt.Error == null)
                         return attempt.Response;
                     if (DropsKey(call, attempt.Problem))
@@ -234,13 +237,30 @@ namespace GlobalState
                 Link next = target.Choose(progress);
                 bool movesOn = (target.Routes && !call.Discovers) || (next != chosen && !next.Calls.IsActive);
                 long delay = movesOn || attempt.IsRepaired ? 0 : Math.Max(Timing.Backoff(retry), attempt.RetryAfterMs);
-                bool needsBudget = attempt.IsLoad && next == chosen && !progress.IsUncertain && !call.IsWorkerCall;
-                if (Timing.Now + delay >= progress.Deadline || (needsBudget && !target.load.TakeRetry(link.Index)) ||
-                    (attempt.Outcome == Outcome.Uncertain && !call.IsRead && !call.CanRetryIfUncertain))
+                bool needsToken = attempt.IsLoad && !progress.IsUncertain && !call.IsWorkerCall;
+                if (needsToken && !isBacklog)
+                    target.load.Join(link.Index, call.IsRead, began, progress.Deadline);
+                isBacklog |= needsToken;
+                if (attempt.Outcome == Outcome.Uncertain && !call.IsRead && !call.CanRetryIfUncertain)
                     throw progress.Failure();
-                await Timing.EndsBy(Task.Delay(Timing.Until(Timing.Now + delay), Lifetime), long.MaxValue, cancel)
-                    .ConfigureAwait(false);
+                await DelayAsync(delay, progress, cancel).ConfigureAwait(false);
+                while (needsToken && !target.load.TakeToken(target.Choose(progress).Index, out bool isHopeless))
+                {
+                    if (isHopeless)
+                        throw progress.Failure();
+                    await DelayAsync(Timing.Backoff(++retry), progress, cancel).ConfigureAwait(false);
+                }
             }
+        }
+
+        // Ends the call if the delay would pass its deadline.
+        private async Task DelayAsync(long delay, Progress progress, CancellationToken cancel)
+        {
+            if (Timing.Now + delay >= progress.Deadline)
+                throw progress.Failure();
+            await Timing.EndsBy(Task.Delay(Timing.Until(Timing.Now + delay), Lifetime), long.MaxValue, cancel)
+                .ConfigureAwait(false);
+            ThrowIfCanceled(cancel);
         }
 
         // Repeats the discovery, because the call would otherwise lack an imported causal token.
@@ -278,7 +298,7 @@ namespace GlobalState
                 lock (gate)
                 {
                     question = pinned.Question;
-                    if (question == null || question.IsFaulted ||
+                    if (question == null || question.IsFaulted || question.IsCanceled ||
                         (question.IsCompleted && (question.Result.At <= since || question.Result.Name != name)))
                         question = pinned.Question = Task.Run(() => AskForHeirAsync(pinned, name, progress.Context));
                 }

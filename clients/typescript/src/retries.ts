@@ -115,8 +115,10 @@ export class Retries {
         let problem: Problem | undefined;
         let renewed = false;
         let misses = 0;
+        let isBacklog = false;
         const asksAt = unsure.size > 0 ? 0 : Date.now() + ASKS_AFTER_MS;
-        let answeredAt = Date.now();
+        const began = Date.now();
+        let answeredAt = began;
         let token = await currentToken();
         let region = choose();
         for (let attempt = 0; ; attempt++) {
@@ -140,6 +142,9 @@ export class Retries {
             const outcome: Outcome = target !== undefined ? await transport.attempt(target, call, token, end, fence)
                 : { error: new Error(`${region.url} has no heir yet`), unsure: false, pauseMs: 0 };
             transport.reviewLoad(target ?? region, outcome, token);
+            if (!("error" in outcome)) {
+                regions.load.serve((target ?? region).index, call.reads, isBacklog);
+            }
             if ("reply" in outcome) {
                 return outcome.reply;
             }
@@ -168,16 +173,26 @@ export class Retries {
             const next = choose();
             const movesOn = (transport.isRetired && call.follow) || (next !== region && next.restsUntil <= Date.now());
             const pauseMs = movesOn || outcome.isRepaired ? 0 : Math.max(outcome.pauseMs, pauseAfter(attempt));
-            const needsBudget = outcome.isLoad && next === region && unsure.size === 0 && !call.isWorker;
-            if ((unsure.size > 0 && !call.idempotent) || Date.now() + pauseMs >= end ||
-                (needsBudget && !regions.load.takeRetry(region.index))) {
+            const needsToken = outcome.isLoad && unsure.size === 0 && !call.isWorker;
+            if (needsToken && !isBacklog) {
+                regions.load.join(region.index, call.reads, began, end);
+                isBacklog = true;
+            }
+            if ((unsure.size > 0 && !call.idempotent) || Date.now() + pauseMs >= end) {
                 throw problem !== undefined && (unsure.size === 0 || problem.code === "not_yet_stored")
                     ? problem : new NoAnswer(unsure.size > 0, key, outcome.error);
             }
             await sleep(pauseMs, call.signal);
+            for (let verdict; needsToken && (verdict = regions.load.takeToken(choose().index)) !== "send";) {
+                const heldMs = pauseAfter(++attempt);
+                if (verdict === "end" || Date.now() + heldMs >= end) {
+                    throw outcome.error;
+                }
+                await sleep(heldMs, call.signal);
+            }
             token = await currentToken();
             renewed = false;
-            region = pauseMs === 0 ? next : choose();
+            region = pauseMs === 0 && !needsToken ? next : choose();
         }
     }
 }

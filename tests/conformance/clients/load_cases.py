@@ -9,7 +9,7 @@ from typing import Any
 from balancer_cases import is_empty_read
 from driver import WAIT_SECONDS
 from heir_cases import asks_for_heir, say
-from proxy import delay, lose_request, lose_response, problem, reply
+from proxy import delay, lose_request, lose_response, problem, relay, reply
 from support.waits import wait_for
 
 
@@ -66,26 +66,41 @@ class Overload:
     def writes_of(self: Any, aggregate: str) -> Any:
         return lambda request: is_write(request) and request.path.split("?")[0].endswith("/" + aggregate)
 
-    def test_burst_survives_a_short_overload(self: Any) -> None:
-        driver, began = self.connect(proxies=[self.near]), time.monotonic()
-        rule = self.faults.once(is_write, *[reject(200)] * 30)
-        calls = [self.increment(driver) for _ in range(30)]
-        wait_for("the rejections", lambda: not rule.actions, WAIT_SECONDS)
-        outcomes = {call.result()["outcome"] for call in calls}
-        self.assertTrue(outcomes == {"ok"} or time.monotonic() - began > 2, outcomes)
+    def test_burst_drains_at_the_speed_of_its_region(self: Any) -> None:
+        """The budget alone would need two minutes, which is longer than the timeout."""
+        driver, count, rate, lock = self.connect(proxies=[self.near]), 280, 40, threading.Lock()
+        began = busy_until = time.monotonic()
 
-    def test_budget_ends_calls_but_not_uncertain_ones(self: Any) -> None:
-        driver = self.connect(proxies=[self.near])
+        def serve_or_reject(request: Any) -> None:
+            nonlocal busy_until
+            with lock:
+                now = time.monotonic()
+                has_room = busy_until < now + 0.5
+                busy_until = max(busy_until, now) + has_room / rate
+            (relay if has_room else reject(250))(request)
+        self.faults.always(is_write, serve_or_reject)
+        calls = [self.increment(driver) for _ in range(count)]
+        self.assertEqual({call.result()["outcome"] for call in calls}, {"ok"})
+        rejections = sum(each.response is None for each in self.sent(is_write))
+        self.assertLessEqual(rejections, 2 * count + 10 + 2 * (time.monotonic() - began))
+        self.assertEqual(self.stored(), count)
+
+    def test_hopeless_overload_ends_calls_but_not_uncertain_ones(self: Any) -> None:
+        driver, count = self.connect(proxies=[self.near]), 200
         self.faults.once(self.writes_of("lost"), lose_response)
         self.faults.always(is_write, reject(100))
-        lost = self.increment(driver, "lost")
+        began, lost = time.monotonic(), self.increment(driver, "lost")
         wait_for("a retry", lambda: len(self.sent(is_write)) > 1, WAIT_SECONDS)
-        self.assertFalse(lost.wait(lambda: lost.outcome, 2.2))
-        began = time.monotonic()
-        calls = [self.increment(driver) for _ in range(60)]
-        lost.wait(lambda: sum(bool(call.outcome) for call in calls) >= 50)
+        self.wait_for_web_socket(driver)
+        time.sleep(1.5)  # The calls of an overload's first second do not make it hopeless.
+        calls = [self.increment(driver) for _ in range(count)]
+        while not lost.wait(lambda: any(call.outcome for call in calls), 0.25) and not lost.outcome:
+            calls.append(self.increment(driver))  # Only a growing backlog is hopeless.
+        self.assertGreater(time.monotonic() - began, 4.9, "a young overload is not hopeless")
+        lost.wait(lambda: sum(bool(call.outcome) for call in calls) >= len(calls) - 10)
         attempts, seconds = len(self.sent(self.writes_of("ada"))), time.monotonic() - began
-        self.assertLessEqual(attempts, 60 + 10 + 2 * seconds + 1 if seconds < 3 else 60 * seconds)
+        self.assertLess(seconds, WAIT_SECONDS - 5, "the calls must end before their deadline")
+        self.assertLessEqual(attempts, len(calls) + 10 + 2 * seconds + 1 if seconds < 12 else count * seconds)
         enough = len(self.sent(self.writes_of("lost"))) + 2
         while not lost.wait(lambda: lost.outcome, 0.05) and len(self.sent(self.writes_of("lost"))) < enough:
             calls.append(self.increment(driver))  # These calls keep the budget empty.
@@ -95,6 +110,19 @@ class Overload:
         self.assertEqual(lost.value(), 1)
         applied = sum(call.result()["outcome"] == "ok" for call in calls)
         self.assertEqual(self.stored() or 0, applied)
+
+    def test_single_burst_waits_until_its_deadline(self: Any) -> None:
+        driver = self.connect(proxies=[self.near], timeout_ms=8000)
+        gate, began = threading.Event(), time.monotonic()
+        self.addCleanup(gate.set)
+        rule = self.faults.always(is_write, delay(gate, reject(1)))
+        calls = [self.increment(driver) for _ in range(60)]
+        wait_for("all writes", lambda: rule.hits >= len(calls), WAIT_SECONDS)
+        was_in_time = time.monotonic() - began < 2
+        gate.set()
+        calls[0].wait(lambda: any(call.outcome for call in calls))
+        self.assertGreater(time.monotonic() - began, 5.9, "only the last backoff may be cut off")
+        self.assertTrue({call.result().get("code") for call in calls} == {"overloaded"} or not was_in_time)
 
     def test_client_leaves_for_a_region_with_room_and_returns(self: Any) -> None:
         driver, (near, full, free) = self.connect(), self.proxies
