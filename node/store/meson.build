@@ -174,6 +174,7 @@ store_lib = static_library(
     'postgres/restore.c',
     'postgres/rewrite.c',
     'postgres/session.c',
+    'postgres/sampler.c',
     'postgres/setup.c',
     'postgres/shard.c',
     'postgres/shared.c',

@@ -40,7 +40,8 @@ struct gs_removal_methods {
     int (*rewrite_list)(struct gs_store *store, struct gs_slice rewrites);
 
     /* Records that each of these erased aggregates has had its values removed from the store, up to the given version.
-     * gs_history_methods.removed_version returns that version. */
+     * gs_history_methods.removed_version returns that version. GS_EBUSY means that the engine is still working on the
+     * last `scrub`. */
     int (*mark)(struct gs_store *store, const struct gs_erased_state *states, uint32_t count);
 };
 

@@ -73,11 +73,45 @@ BEGIN
     END IF;
 END $$;
 
+-- What may have samples of players' values. `holder` is the table or index that has them. `col` is NULL if they are
+-- derived from a column, by the operator's index, statistics object or generated column.
+CREATE FUNCTION sample_holders() RETURNS TABLE (name text, relation regclass, holder oid, col name)
+LANGUAGE sql STABLE AS $$
+WITH listed AS (SELECT root, relation, (col).* FROM value_columns())
+SELECT format('column %s.%I', root, attname), relation, attrelid, attname FROM listed
+WHERE attstattarget IS DISTINCT FROM 0 OR has_samples(relation, attname)
+UNION SELECT format('column %s.%I', root, a.attname), relation, attrelid, NULL FROM listed
+JOIN pg_attribute a USING (attrelid) WHERE CASE WHEN a.attgenerated <> '' THEN has_samples(relation, a.attname) END
+UNION SELECT pg_describe_object(classid, objid, 0), relation,
+    CASE classid WHEN 'pg_class'::regclass THEN objid ELSE attrelid END, NULL FROM listed
+JOIN pg_depend ON refclassid = 'pg_class'::regclass AND refobjid = relation AND refobjsubid = attnum
+WHERE classid = 'pg_statistic_ext'::regclass OR classid = 'pg_class'::regclass AND objsubid = 0
+    AND EXISTS (SELECT FROM pg_attribute i WHERE i.attrelid = objid AND has_samples(objid, i.attname))
+$$;
+
+-- Replaces the samples that cannot be deleted with those of current rows. It blocks no read or write, and reads no more
+-- than autovacuum's ANALYZE. Returns what keeps its old samples, because it has no rows or another owner, or NULL.
+CREATE FUNCTION renew_samples(target regclass) RETURNS text LANGUAGE plpgsql
+SET search_path = global_state SET lock_timeout = 20 SET jit = off AS $$
+DECLARE
+    is_owner boolean := (SELECT pg_has_role(relowner, 'USAGE') FROM pg_class WHERE oid = target);
+BEGIN
+    IF is_owner THEN
+        EXECUTE (SELECT concat_ws(';',
+            string_agg('ALTER TABLE ONLY ' || target || ' ALTER ' || quote_ident(col) || ' SET STATISTICS 10', ';'),
+            format('ANALYZE %s %s', target,
+                CASE WHEN every(col IS NOT NULL) THEN '(' || string_agg(quote_ident(col), ',') || ')' END))
+            FROM sample_holders() WHERE relation = target);
+        PERFORM stop_sampling(target);
+    END IF;
+    RETURN (SELECT string_agg(DISTINCT name, ', ' ORDER BY name) FROM sample_holders() JOIN pg_class ON oid = holder
+        WHERE relation = target AND NOT (is_owner AND reltuples > 0) AND (col IS NULL OR has_samples(target, col)));
+END $$;
+
 -- Stops the sampling and deletes existing samples, as far as that is possible without waiting. Returns what may still
--- have samples, including the operator's own indexes and statistics objects, or NULL. The node calls it every minute.
+-- have samples, including the operator's own indexes and statistics objects, or NULL.
 CREATE FUNCTION remove_samples() RETURNS text LANGUAGE plpgsql
-SET search_path = global_state SET lock_timeout = 20 SET jit = off
-SET enable_seqscan = on SET enable_hashjoin = on AS $$
+SET search_path = global_state SET lock_timeout = 20 SET jit = off AS $$
 DECLARE
     command text;
 BEGIN
@@ -91,15 +125,7 @@ BEGIN
         EXCEPTION WHEN OTHERS THEN NULL; -- a lock, or an object of the operator; the result names the column
         END;
     END LOOP;
-    RETURN (WITH listed AS (SELECT root, relation, (col).* FROM value_columns())
-        SELECT string_agg(name, ', ' ORDER BY name) FROM (
-            SELECT format('column %s.%I', root, attname) FROM listed
-            WHERE attstattarget IS DISTINCT FROM 0 OR has_samples(relation, attname)
-            UNION SELECT pg_describe_object(classid, objid, 0) FROM listed
-            JOIN pg_depend ON refclassid = 'pg_class'::regclass AND refobjid = relation AND refobjsubid = attnum
-            WHERE classid = 'pg_statistic_ext'::regclass OR classid = 'pg_class'::regclass
-                AND EXISTS (SELECT FROM pg_attribute i WHERE i.attrelid = objid AND has_samples(objid, i.attname))
-        ) AS found (name));
+    RETURN (SELECT string_agg(DISTINCT name, ', ' ORDER BY name) FROM sample_holders());
 END $$;
 
 SELECT remove_samples();

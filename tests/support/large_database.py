@@ -67,7 +67,7 @@ ENDINGS = {"plain": "SELECT setval('audit_log_number_seq', {last})",
 LARGE = "relnamespace = 'global_state'::regnamespace AND relname ~ '^(event_(store|rows|data)|audit_(log|entries))'"
 PAGES = """SELECT coalesce(sum(shared_blks_hit + shared_blks_read), 0),
     coalesce(sum(total_plan_time + total_exec_time), 0) FROM public.pg_stat_statements
-    WHERE query !~ 'pg_stat_statements'"""
+    WHERE query !~ 'pg_stat_statements|remove_samples'"""  # its many catalog pages would hide an erasure's growth
 
 
 class Cost(NamedTuple):

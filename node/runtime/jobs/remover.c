@@ -156,7 +156,8 @@ static void end_step(struct gs_remover *remover, int error) {
     }
     const char *detail = remover->round.problem.detail;
     report(remover, error,
-           remover->round.stage >= GS_STAGE_STATES && error == GS_EBUSY
+           remover->round.stage == GS_STAGE_MARK && error == GS_EBUSY ? "the database's statistics are not yet renewed"
+           : remover->round.stage >= GS_STAGE_STATES && error == GS_EBUSY
                ? "a long read transaction is open in the database"
            : !is_busy && detail[0] != '\0' ? detail
                                            : gs_error_message(error));

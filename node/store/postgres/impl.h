@@ -31,6 +31,7 @@
 #include "node/store/postgres/layout.h"
 #include "node/store/postgres/load.h"
 #include "node/store/postgres/project.h"
+#include "node/store/postgres/sampler.h"
 #include "node/store/postgres/witness.h"
 #include "node/store/postgres/yield.h"
 #include "node/store/store.h"
@@ -68,7 +69,8 @@ struct gs_postgres {
     enum { GS_PG_PIECES_UNKNOWN, GS_PG_PIECES_NONE, GS_PG_PIECES_POSSIBLE } pieces;
     struct gs_pg_witness witness;
     struct gs_pg_projector projector; /* of the thread that calls `project` */
-    bool failed;                      /* somebody else writes: nothing is written any more */
+    struct gs_pg_sampler sampler;
+    bool failed;        /* somebody else writes: nothing is written any more */
     int final_error;    /* a connection has found commits missing, or another writer, and no further one is made */
     bool probe_refused; /* the probe met a final error, and does not reconnect again */
     bool is_migration_blocked; /* by a lock, at the last attempt */

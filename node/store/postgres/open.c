@@ -154,6 +154,7 @@ static void postgres_close(struct gs_store *store) {
         (void)gs_pg_witness_renew(postgres);
     }
     gs_pg_link_close(&postgres->link);
+    gs_pg_sampler_close(&postgres->sampler);
     gs_pg_projector_close(&postgres->projector);
     gs_pg_load_close(&postgres->load);
     gs_chain_close(&postgres->chain);
@@ -165,7 +166,10 @@ static void postgres_close(struct gs_store *store) {
 
 static int project(struct gs_store *store, uint32_t events_max, bool *ret_more) {
     struct gs_postgres *postgres = gs_postgres_of(store);
-    (void)events_max; /* nobody waits behind a slice: it is as large as pays */
+    (void)events_max;          /* nobody waits behind a slice: it is as large as pays */
+    if (store->feed != NULL) { /* commands have no feed, and leave the samples to the node */
+        gs_pg_sampler_start(&postgres->sampler, postgres->url);
+    }
     int error = gs_pg_project(&postgres->projector, postgres->url, store->feed, ret_more);
     store->projected = postgres->projector.position; /* also after a failure: it stays where it was */
     /* Damage has its own health condition. */

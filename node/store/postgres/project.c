@@ -1,8 +1,6 @@
 #include "node/store/postgres/project.h"
 #include "node/store/failpoint.h"
 
-#include "node/base/clock.h"
-#include "node/base/system/log.h"
 #include "node/store/commit_feed.h"
 #include "node/store/index/projection.h"
 #include "node/store/postgres/copy.h"
@@ -14,8 +12,7 @@
 #include <string.h>
 
 enum { KNOWN_AGGREGATES_MAX = 65536 }; /* before a slice */
-enum { SAMPLES_EVERY_MS = 60000 };
-enum { LOCK_MS = 2000 }; /* a node that stops waits for a slice */
+enum { LOCK_MS = 2000 };               /* a node that stops waits for a slice */
 
 int gs_pg_projector_connect(struct gs_pg_projector *projector, const char *url) {
     struct gs_pg_link *link = &projector->link;
@@ -399,23 +396,6 @@ static int tidy(struct gs_pg_projector *projector, bool *ret_more) {
     return error;
 }
 
-/* The migration has skipped the tables that were locked, and operators add partitions and indexes at any time. */
-static int remove_samples(struct gs_pg_projector *projector) {
-    PGresult *result = NULL;
-    if (gs_mono_ms() < projector->samples_due_ms) {
-        return 0;
-    }
-    projector->samples_due_ms = gs_mono_ms() + SAMPLES_EVERY_MS;
-    const int error = gs_pg_link_query(&projector->link, "SELECT remove_samples()", &result);
-    const char *names = error == 0 ? PQgetvalue(result, 0, 0) : "";
-    if (names[0] != '\0' && strlen(names) != projector->reported_samples) {
-        gs_log(GS_LOG_WARNING, "samples_remain", "PostgreSQL's statistics can keep erased values of: %s", names);
-    }
-    projector->reported_samples = strlen(names);
-    PQclear(result);
-    return error;
-}
-
 int gs_pg_project(struct gs_pg_projector *projector, const char *url, struct gs_commit_feed *feed, bool *ret_more) {
     *ret_more = false;
     int error = gs_pg_projector_connect(projector, url);
@@ -432,8 +412,7 @@ int gs_pg_project(struct gs_pg_projector *projector, const char *url, struct gs_
         error = tidy(projector, ret_more);
     }
     if (error == 0 && feed != NULL) { /* commands have no feed, and leave this work to the node */
-        error = remove_samples(projector);
-        error = error != 0 ? error : gs_pg_subjects_extend(projector, ret_more);
+        error = gs_pg_subjects_extend(projector, ret_more);
     }
     if (error != 0) {
         gs_commit_feed_forget(feed, UINT64_MAX);

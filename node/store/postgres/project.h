@@ -40,8 +40,6 @@ struct gs_pg_projector {
     uint64_t position;       /* the projection reaches so far */
     uint64_t next_aggregate; /* numbers to give out */
     uint64_t subjects_due;   /* the position at which subject_runs.c may have work */
-    uint64_t samples_due_ms; /* when remove_samples() is called next */
-    size_t reported_samples; /* the length of its last result, which shows a change */
     struct gs_pg_origins origins;
     struct gs_buffer months; /* int each, year × 12 + month: partitions that are known to be there */
     struct gs_base base;     /* of the log; it moves on behind the projection only */

@@ -89,7 +89,7 @@ static int replace_ledger(struct gs_store *store, const struct gs_keep_entries *
 }
 
 static int mark(struct gs_store *store, const struct gs_erased_state *states, uint32_t count) {
-    int error = 0;
+    int error = gs_pg_sampler_is_behind(&gs_postgres_of(store)->sampler) ? GS_EBUSY : 0;
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         struct gs_pg_parameters parameters = {.count = 0};
         add_state(&parameters, &states[i]);

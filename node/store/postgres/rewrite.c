@@ -181,6 +181,6 @@ int gs_postgres_rewrite(struct gs_store *store, uint64_t position, struct gs_sli
 }
 
 int gs_postgres_scrub(struct gs_store *store) {
-    (void)store; /* nothing else of ours has it */
+    gs_pg_sampler_note_erasure(&gs_postgres_of(store)->sampler);
     return 0;
 }

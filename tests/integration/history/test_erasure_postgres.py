@@ -81,8 +81,7 @@ class Samples(Case):
         everything = STATISTICS + ["pg_stat_activity"] + [name for name, in self.sql(
             "SELECT table_name FROM information_schema.tables WHERE table_schema = 'global_state'")]
         self.assertIn("event_store", self.relations_with("p0" + MAIL, everything))
-        self.call("POST", "/state/hero/p0/erase", {"reason": "ticket 4711"})
-        wait_for("the erasure", lambda: self.call("GET", "/state/hero/p0/erase")["status"] == "completed", 60)
+        self.erase("p0")
         self.assertEqual(self.relations_with("p0" + MAIL, everything), [])
         self.assertFalse(log_contains(self.server, self.database, "p0" + MAIL))
 
@@ -148,6 +147,42 @@ class Samples(Case):
         self.node.start()
         self.check_erasure()
         self.assertEqual(self.sql("SELECT remove_samples() IS NULL"), [["t"]])
+
+    def erase(self, name):
+        self.call("POST", f"/state/hero/{name}/erase", {"reason": "ticket 4711"})
+        wait_for("the erasure", lambda: self.call("GET", f"/state/hero/{name}/erase")["status"] == "completed", 60)
+
+    def test_an_erasure_renews_the_samples_that_cannot_be_deleted(self):
+        self.start_released(
+            "CREATE INDEX by_mail ON current_states ((state ->> 'mail'))",
+            "CREATE INDEX by_data ON event_rows (data)", "CREATE INDEX by_sender ON event_rows ((metadata ->> 'mail'))",
+            "ALTER TABLE current_states ADD mail text GENERATED ALWAYS AS (state ->> 'mail') STORED")
+        self.node.start()
+        wait_for("the warning", lambda: "column current_states.mail" in self.node.log())
+        with self.server.transaction("LOCK current_states, event_rows IN ACCESS SHARE MODE", self.database):
+            self.erase("p0")
+            self.assertEqual(self.relations_with("p0" + MAIL, STATISTICS), [])
+        self.assertNotIn("could not renew", self.node.log())
+
+        self.assertEqual(self.relations_with("p1" + MAIL, STATISTICS), ["pg_stats"])
+        with self.server.transaction("LOCK current_states IN SHARE UPDATE EXCLUSIVE MODE", self.database):  # a vacuum
+            self.erase("p1")
+            self.assertIn("could not renew PostgreSQL's statistics of current_states", self.node.log())
+        wait_for("the retry", lambda: not self.relations_with("p1" + MAIL, STATISTICS), 120)
+
+        self.sql("DELETE FROM current_states")  # ANALYZE keeps the samples of an empty table
+        self.assertIn("index by_mail", self.sql("SELECT renew_samples('current_states')")[0][0])
+
+    def test_the_erasure_of_a_subject_renews_samples(self):
+        self.start("plain")
+        self.play()
+        self.call("POST", "/events", {"aggregateType": "room", "aggregateId": "a", "eventType": "said",
+                                      "data": {"mail": "ada" + MAIL}, "metadata": {"player": player_id("ada")}})
+        wait_for("the row", lambda: self.sql("SELECT 1 FROM event_store WHERE event_type = 'said'"))
+        self.sql("CREATE INDEX ON event_rows ((data ->> 'mail')); ANALYZE event_rows")
+        self.assertEqual(self.relations_with("ada" + MAIL, STATISTICS), ["pg_stats"])
+        self.call("POST", "/subjects/player:ada/erase", {})
+        wait_for("the renewal", lambda: not self.relations_with("ada" + MAIL, STATISTICS), 30)
 
 
 class NewMachine(Case):
