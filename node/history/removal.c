@@ -147,6 +147,15 @@ static int note_gap(struct step *step, uint64_t position) {
     return error;
 }
 
+/* The same for versions that are known to exist. If retention has removed no event of the type, it explains no gap. */
+static int note_missing(struct step *step, const struct gs_erased_state *state, uint64_t position) {
+    if (gs_base_floor(&step->base, state->type) > 0) {
+        return note_gap(step, position);
+    }
+    step->walk->scan_until = position >= step->walk->scan_until ? position + 1 : step->walk->scan_until;
+    return 0;
+}
+
 /* Sets the last version to read. If the index was rebuilt without a foreign aggregate's states, its versions begin at 1
  * again, and do not reveal the records before the index. */
 static int bound_foreign(struct step *step, const struct gs_erased_state *state, uint64_t *ret_last) {
@@ -166,12 +175,12 @@ static int read_indexed(struct step *step, const struct gs_erased_state *state) 
         error = reader->methods->entries(reader, state->type, state->id, &range, entries, ENTRIES_AT_ONCE, &count);
     }
     if (error == 0 && count == 0) {
-        error = walk->version < range.last ? note_gap(step, GS_SEQ_MAX) : 0;
+        error = walk->version < range.last ? note_missing(step, state, GS_SEQ_MAX) : 0;
         walk->aggregate++;
         walk->version = 0;
     }
     for (uint32_t i = 0; error == 0 && i < count && (entries[i].position == position || !is_full(step)); i++) {
-        error = entries[i].version > walk->version + 1 ? note_gap(step, entries[i].position) : 0;
+        error = entries[i].version > walk->version + 1 ? note_missing(step, state, entries[i].position) : 0;
         walk->version = entries[i].version;
         if (error == 0 && entries[i].position != position) {
             position = entries[i].position;

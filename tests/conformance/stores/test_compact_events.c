@@ -550,6 +550,19 @@ static void test_an_erasure_reads_a_month_only_if_one_was_dropped(void **state) 
     }
 }
 
+static void test_an_erasure_finds_a_dropped_month_after_retention_and_an_older_month(void **state) {
+    struct pair *pair = *state;
+    for (int i = 0; i < 4; i++) {
+        befriend(pair, 0, i == 1 ? 6 : AGGREGATES);
+        pair->now_ms += 40 * DAY_MS;
+    }
+    retain(pair, "140d");
+    for (int i = 0; i < LAYOUTS; i++) {
+        ask(pair, i, "DROP TABLE event_store_2024_03");
+        assert_int_equal(find_rewrites(pair, i, 6), UINT64_C(1) << 23 | UINT64_C(1) << 33);
+    }
+}
+
 /* Converts the plain database, and returns the server's message if that fails. */
 static const char *convert(struct pair *pair) {
     static struct gs_pg_link link;
@@ -611,6 +624,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_retention_drops_empty_months_without_waiting_for_a_reader, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_an_erasure_reads_a_month_only_if_one_was_dropped, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_an_erasure_finds_a_dropped_month_after_retention_and_an_older_month, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(test_a_table_of_events_converts, setup, teardown),
         cmocka_unit_test_setup_teardown(test_packed_events_convert, setup, teardown),
     };

@@ -173,6 +173,14 @@ class Samples(Case):
         self.sql("DELETE FROM current_states")  # ANALYZE keeps the samples of an empty table
         self.assertIn("index by_mail", self.sql("SELECT renew_samples('current_states')")[0][0])
 
+    def test_an_erasure_finds_the_events_that_the_tables_lack(self):
+        self.start("plain")
+        self.play()
+        self.sql("DELETE FROM event_store WHERE aggregate_id = 'p5'")  # like a month that was dropped and created again
+        self.erase("p5")
+        self.assertEqual([log_contains(self.server, self.database, name + MAIL) for name in ("p5", "p6")],
+                         [False, True])
+
     def test_the_erasure_of_a_subject_renews_samples(self):
         self.start("plain")
         self.play()
