@@ -39,6 +39,7 @@ int gs_preparing_find(struct gs_preparing *preparing, const struct gs_path *path
         const struct gs_field *below = gs_dot_map_find(map, path->names[i], GS_TYPE_MAP);
         if ((!below || !gs_field_is_alive(below)) && gs_dot_map_shown(map, path->names[i])) {
             struct gs_path prefix = {.depth = i + 1, .names = path->names};
+            *ret_place = (struct gs_place){0};
             return gs_preparing_fail(preparing, GS_ETYPE, "/path", &prefix, "is not a map");
         }
         map = below ? below->store.map : NULL;
@@ -783,28 +784,30 @@ static size_t count_fields(const struct gs_dot_map *map) {
 }
 
 /* Resolves an op, unless the ops together cost the product of their number and a field's size. That happens if they
- * search a log, list or register, which has no index by value, or clear a map, whose tombstones stay. A few searches
- * are allowed at any size. */
+ * search a log, list or register, which has no index by value, or clear a map, whose tombstones stay. */
 static int resolve_within_limit(struct gs_preparing *preparing, const struct gs_op *op) {
     enum { SEARCHES_FREE = 8, SEARCH_BYTES_MIN = 4096, SEARCHED_BYTES_MAX = 16 << 20, FIELD_BYTES = 32 };
-    const size_t before = preparing->searched_bytes;
+    struct gs_searches *searches = &preparing->searches;
+    preparing->searched_bytes = 0;
     const int error = gs_preparing_resolve(preparing, op);
-    if (error != 0 || preparing->op_count <= SEARCHES_FREE) {
+    if (error != 0 || preparing->stamp->searches == NULL) {
         return error;
     }
-    if (preparing->scratch &&
-        (op->kind == GS_OP_UNSET || (op->kind == GS_OP_SET && gs_value_kind(op->value) == GS_KIND_MAP))) {
+    if (op->kind == GS_OP_UNSET || (op->kind == GS_OP_SET && gs_value_kind(op->value) == GS_KIND_MAP)) {
         const struct gs_field *left =
             op->path.depth > 0 ? gs_dot_map_field_at(preparing->view, &op->path, GS_TYPE_MAP) : NULL;
         const struct gs_dot_map *map = left ? left->store.map : op->path.depth == 0 ? preparing->view : NULL;
         preparing->searched_bytes += map ? count_fields(map) * FIELD_BYTES : 0;
     }
-    if (preparing->searched_bytes - before > SEARCH_BYTES_MIN && ++preparing->searches > SEARCHES_FREE &&
-        preparing->searched_bytes > SEARCHED_BYTES_MAX) {
-        return gs_preparing_fail(preparing, GS_ETOOBIG, "", &op->path,
-                                 "is large, and is searched or cleared too often in one event: use fewer operations");
+    const bool is_free = preparing->searched_bytes > SEARCH_BYTES_MIN && searches->free_count < SEARCHES_FREE;
+    searches->free_count += is_free ? 1 : 0;
+    searches->bytes += is_free ? 0 : preparing->searched_bytes;
+    if (searches->bytes <= SEARCHED_BYTES_MAX) {
+        return 0;
     }
-    return 0;
+    *preparing->stamp->searches = *searches; /* later changes fail too, which a caller's preview relies on */
+    return gs_preparing_fail(preparing, GS_ETOOBIG, "", &op->path,
+                             "exceeds the limit on searching and clearing large fields: use fewer operations");
 }
 
 int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_op *ops, uint32_t count,
@@ -829,6 +832,7 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
                                      .memory = &memory,
                                      .ops = ops,
                                      .op_count = count,
+                                     .searches = stamp->searches ? *stamp->searches : (struct gs_searches){0},
                                      .stamp = stamp,
                                      .arena = arena,
                                      .next_index = stamp->first_index,
@@ -888,6 +892,9 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
     gs_preparing_close(&preparing);
     if (error == GS_ENOMEM) {
         gs_problem_set(problem, GS_ENOMEM, prefix, "%s", gs_error_message(GS_ENOMEM));
+    }
+    if (error == 0 && stamp->searches) { /* an attempt that lacked rights, and is repeated, counts once */
+        *stamp->searches = preparing.searches;
     }
     if (error == 0) {
         *ret_delta = (struct gs_delta){.origin = stamp->origin,

@@ -28,10 +28,9 @@ struct gs_preparing {
     struct gs_loans loans;
     const struct gs_op *ops; /* of the event, indexed by `number`; may be NULL */
     uint32_t op_count;
-    gs_dot *list_hints; /* for each op, in the arena (prepare_contains.c); NULL until a list is searched */
-    /* The ops so far that have searched a large field, and about how many bytes they have read. */
-    uint32_t searches;
-    size_t searched_bytes;
+    gs_dot *list_hints;          /* for each op, in the arena (prepare_contains.c); NULL until a list is searched */
+    size_t searched_bytes;       /* about how many bytes the current op has read in searches */
+    struct gs_searches searches; /* a copy of the stamp's, which includes the earlier ops */
     const struct gs_stamp *stamp;
     struct gs_arena *arena;
     struct gs_change *changes;

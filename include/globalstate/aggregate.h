@@ -34,6 +34,14 @@ bool gs_aggregate_is_erased(const struct gs_aggregate *aggregate);
 /* Makes the state the erased one, and frees its contents. */
 void gs_aggregate_erase(struct gs_aggregate *aggregate);
 
+/* Limits what the ops of one or more changes search in logs, lists and registers, and pass over in the maps that they
+ * clear. A few searches are allowed at any size. Beyond the limit, preparing fails with GS_ETOOBIG. Start with zeros.
+ */
+struct gs_searches {
+    uint32_t free_count;
+    size_t bytes;
+};
+
 /* Who writes, and when: the stamp of the event that the ops belong to. */
 struct gs_stamp {
     gs_origin origin;
@@ -66,6 +74,7 @@ struct gs_stamp {
     bool records_attempts;
     /* The cancellation of an expiry is recorded as a value, and a deletion retains the expiry time (expiry.h). */
     bool retains_expiry;
+    struct gs_searches *searches; /* NULL: the ops may search any amount */
 };
 
 /* Delta-mutator: resolves `ops`, in order, each seeing the ones before it, against the state as it is; the state does

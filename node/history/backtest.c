@@ -7,6 +7,7 @@
 #include "node/model/event_types.h"
 #include "node/model/render/render.h"
 #include "node/script/script.h"
+#include "node/store/cache_budget.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -34,7 +35,7 @@ struct walk {
     struct gs_gains gains;
     struct gs_scripts *scripts;
     struct gs_script *script; /* the schema's check, or NULL */
-    size_t bytes;
+    size_t bytes, admitted_bytes;
     size_t found_bytes;
 };
 
@@ -43,6 +44,19 @@ static int report_too_big(const struct walk *walk) {
         walk->problem, GS_ETOOBIG, NULL,
         "the aggregates that changed in this time range need more than %d MiB of memory: backtest a shorter range",
         GS_BACKTEST_BYTES_MAX / (1024 * 1024));
+}
+
+/* Measuring the process's memory is slow, so that happens once for each MiB. */
+static int check_memory(struct walk *walk) {
+    if (walk->bytes > walk->admitted_bytes && gs_cache_budget_is_strict()) {
+        walk->admitted_bytes = walk->bytes + (1 << 20);
+        if (!gs_cache_budget_admits(walk->bytes, 0)) {
+            return gs_problem_set(walk->problem, GS_ETOOBIG, NULL,
+                                  "the aggregates that changed in this time range do not fit into the memory budget "
+                                  "(GS_MEMORY_BYTES): backtest a shorter range");
+        }
+    }
+    return walk->bytes <= GS_BACKTEST_BYTES_MAX ? 0 : report_too_big(walk);
 }
 
 /* Rebuilds the state before an aggregate's first relevant change. Returns GS_EGONE if it is no longer retained. */
@@ -164,7 +178,7 @@ static int take_change(struct walk *walk, const struct gs_event *event, const st
         error = gs_aggregate_apply(aggregate->state, &change->delta);
         walk->bytes += gs_aggregate_bytes(aggregate->state) - before;
     }
-    return error != 0 || walk->bytes <= GS_BACKTEST_BYTES_MAX ? error : report_too_big(walk);
+    return error != 0 ? error : check_memory(walk);
 }
 
 static int count_actor(struct walk *walk, const struct gs_event *event) {

@@ -74,7 +74,8 @@ struct gs_command {
     uint32_t waits_max; /* the command does not wait for other regions if this many commands already do */
     /* When the client needs the result, or 0. A command that cannot meet it is shed (node/core/waits/deadlines.h). */
     uint64_t deadline_mono_ms;
-    bool is_shed; /* a GS_EOVERLOADED of the command or of its writes is caused by load, and not by a fault */
+    bool limits_loads; /* a read or write fails with GS_ETOOBIG if its evicted states do not fit into the cache */
+    bool is_shed;      /* a GS_EOVERLOADED of the command or of its writes is caused by load, and not by a fault */
 
     /* 0, or the reason why the whole command failed. Any kind can fail with GS_EOVERLOADED, GS_ESTORE, GS_ESHUTDOWN,
      * GS_ENOMEM or GS_EBUSY (the node is starting). */

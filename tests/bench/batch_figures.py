@@ -22,7 +22,7 @@ def longest_wait_ms(node: Any, kind: str, atomic: bool) -> float:
             began = time.monotonic()
             assert other.call("PATCH", "/state/other/a", {"ops": OPS}).status == 200
             longest = max(longest, time.monotonic() - began)
-    assert batch.result().status == 201 or (atomic and batch.result().json["code"] == "too_large"), batch.result()
+    assert batch.result().status == 201, batch.result()
     return longest * 1000
 
 

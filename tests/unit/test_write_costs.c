@@ -363,17 +363,26 @@ static void test_a_removed_field_is_validated_once(void **state) {
     }
 }
 
-static int prepare_repeated(struct replica *replica, const char *form, uint32_t times) {
+static int prepare_within(struct replica *replica, const char *form, uint32_t times, struct gs_searches *searches) {
     struct gs_arena arena = {0};
     struct gs_buffer ops = {0};
     struct gs_delta delta;
     for (uint32_t i = 0; i < times; i++) {
         append_op(&ops, form, i);
     }
-    const int error = replica_prepare(replica, 1000, finish_ops(&ops), &arena, &delta, NULL);
+    struct gs_op *parsed = NULL;
+    uint32_t count = 0;
+    assert_int_equal(gs_ops_parse(value_of(&arena, finish_ops(&ops)), "/ops", &arena, &parsed, &count, NULL), 0);
+    const struct gs_stamp stamp = {
+        .origin = replica->origin, .seq = replica->seq + 1, .clock = 1000, .searches = searches};
+    const int error = gs_aggregate_prepare(replica->state, parsed, count, &stamp, "/ops", &arena, &delta, NULL);
     gs_buffer_close(&ops);
     gs_arena_close(&arena);
     return error;
+}
+
+static int prepare_repeated(struct replica *replica, const char *form, uint32_t times) {
+    return prepare_within(replica, form, times, &(struct gs_searches){0});
 }
 
 /* Each field has about 100 KB. */
@@ -398,6 +407,13 @@ static void test_conditions_search_a_limited_amount(void **state) {
         assert_int_equal(prepare_repeated(&replica, searches[i], 100), 0);
         assert_int_equal(prepare_repeated(&replica, searches[i], 400), GS_ETOOBIG);
     }
+    assert_int_equal(prepare_within(&replica, searches[0], 400, NULL), 0);
+    struct gs_searches shared = {0};
+    uint32_t changes = 0;
+    while (changes < 400 && prepare_within(&replica, searches[0], 1, &shared) == 0) {
+        changes++;
+    }
+    assert_in_range(changes, 100, 200);
     assert_int_equal(prepare_repeated(&replica, "{'op':'require','path':'/list','contains':'0" TEXT "'}", 1000), 0);
     assert_int_equal(prepare_repeated(&replica, "{'op':'require','path':'/log/#','exists':true}", 1000), 0);
     assert_int_equal(prepare_repeated(&replica, "{'op':'require','path':'/array','exists':true}", 1000), 0);

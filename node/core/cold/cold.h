@@ -59,7 +59,11 @@ int gs_cold_read(const struct gs_core *core, const struct gs_cell *cell, struct 
 int gs_cold_await_write(struct gs_core *core, struct gs_command *command);
 int gs_cold_await_keys(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys,
                        uint32_t count);
-/* The same for a read. Returns true if it has passed the command to gs_waits_add. `*ret_error` is 0 or GS_ENOMEM. */
+/* A gate before those, for a command with `limits_loads`. It requests a few states at a time, because their sizes are
+ * unknown until then, and rejects the command with GS_ETOOBIG once they fill the cache and others are still missing. */
+int gs_cold_await_gradually(struct gs_core *core, struct gs_command *command);
+/* gs_cold_await_keys for a read. Returns true if it has passed the command to gs_waits_add. `*ret_error` is 0 or
+ * GS_ENOMEM. */
 bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys,
                         uint32_t count, struct gs_update *update, int *ret_error);
 /* Requests the record of an aggregate's home for a GS_COMMAND_HOME, if that record is evicted. Returns true if it has

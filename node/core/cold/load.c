@@ -25,9 +25,10 @@ enum {
     BACKGROUND_LOADS_MAX = 16,    /* background loads start while fewer loads are in progress, … */
     BACKGROUND_LOADS_IF_BUSY = 2, /* … or these, within BUSY_MS of a load for a request or a peer's batch */
     BUSY_MS = 1000,
-    OWED_MS = 10,             /* one background load starts this often, so that constant requests cannot starve them */
-    PAGE_LOADS_FIRST = 16,    /* a list loads this many states before it can estimate the others */
-    PAGE_BYTES_MIN = 16 << 20 /* the memory that the states of a list's page may use, even if the cache is smaller */
+    OWED_MS = 10,           /* one background load starts this often, so that constant requests cannot starve them */
+    PAGE_LOADS_FIRST = 16,  /* a list loads this many states before it can estimate the others */
+    GRADUAL_LOADS_MAX = 32, /* of one command in gs_cold_await_gradually */
+    REQUEST_BYTES_MIN = 16 << 20 /* the memory that the states of a request may use, even if the cache is smaller */
 };
 
 bool gs_cold_is_off(const struct gs_core *core) {
@@ -294,9 +295,76 @@ int gs_cold_await_keys(struct gs_core *core, struct gs_command *command, const s
     return gs_gate_unless(error, await_cell(command, missing));
 }
 
+static uint64_t request_bytes_max(const struct gs_core *core) {
+    return core->cold->room > REQUEST_BYTES_MIN ? core->cold->room : REQUEST_BYTES_MIN;
+}
+
+static int compare_addresses(const void *a, const void *b) {
+    const uintptr_t left = (uintptr_t) * (struct gs_cell *const *)a;
+    const uintptr_t right = (uintptr_t) * (struct gs_cell *const *)b;
+    return (left > right) - (left < right);
+}
+
+static int add_named(const struct gs_core *core, struct gs_slice type, struct gs_slice id, struct gs_buffer *cells) {
+    const struct gs_cell *cell = gs_cell_find(core, type, id);
+    gs_buffer_append(cells, (const void *)&cell, cell != NULL ? sizeof(struct gs_cell *) : 0);
+    return cell != NULL && cell->aggregate == NULL;
+}
+
+/* Appends the addresses of the cells that a read or write names, and returns true if one of them is cold. */
+static bool list_named(const struct gs_core *core, const struct gs_command *command, struct gs_buffer *cells) {
+    int cold = 0;
+    for (uint32_t i = 0; command->kind == GS_COMMAND_READ && i < command->request.read.count; i++) {
+        const struct gs_read_key *key = &command->request.read.keys[i];
+        cold += add_named(core, key->aggregate_type, key->aggregate_id, cells);
+    }
+    for (uint32_t i = 0; command->kind == GS_COMMAND_WRITE && i < command->request.write.count; i++) {
+        const struct gs_write *write = &command->request.write.writes[i];
+        for (uint32_t j = 0; j < write->change_count; j++) {
+            cold += add_named(core, write->changes[j].aggregate_type, write->changes[j].aggregate_id, cells);
+        }
+    }
+    return cold > 0;
+}
+
+int gs_cold_await_gradually(struct gs_core *core, struct gs_command *command) {
+    GS_ASSERT(command->limits_loads);
+    struct gs_buffer named = {0};
+    const bool has_cold = core->stats.cold > 0 && list_named(core, command, &named) && named.failed == 0;
+    struct gs_cell **cells = (struct gs_cell **)(void *)named.bytes;
+    const size_t count = has_cold ? named.length / sizeof *cells : 0;
+    const struct gs_cell *missing = NULL;
+    uint64_t warm_bytes = 0;
+    int error = named.failed;
+    if (count > 1) {
+        qsort((void *)cells, count, sizeof *cells, compare_addresses);
+    }
+    for (size_t i = 0; i < count; i++) {
+        warm_bytes +=
+            cells[i]->aggregate != NULL && (i == 0 || cells[i] != cells[i - 1]) ? cells[i]->warm->counted_bytes : 0;
+    }
+    const bool fits = warm_bytes <= request_bytes_max(core);
+    for (size_t i = 0, asked = 0; fits && error == 0 && i < count && asked < GRADUAL_LOADS_MAX; i++) {
+        asked += cells[i]->aggregate == NULL && (i == 0 || cells[i] != cells[i - 1]) ? 1 : 0;
+        error = require_cell(core, cells[i], &missing);
+    }
+    gs_buffer_close(&named);
+    return fits ? gs_gate_unless(error, await_cell(command, missing))
+                : gs_gate_reject(
+                      command,
+                      gs_problem_set(
+                          &command->problem, GS_ETOOBIG, "",
+                          "the states do not fit into the memory budget (GS_MEMORY_BYTES): name fewer aggregates"));
+}
+
 bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys,
                         uint32_t count, struct gs_update *update, int *ret_error) {
-    const int outcome = gs_cold_await_keys(core, command, keys, count);
+    int outcome = command->limits_loads ? gs_cold_await_gradually(core, command) : GS_GATE_PASS;
+    if (outcome == GS_GATE_REJECT) {
+        *ret_error = gs_update_answer(update, command);
+        return true;
+    }
+    outcome = outcome == GS_GATE_PASS ? gs_cold_await_keys(core, command, keys, count) : outcome;
     *ret_error = outcome < 0 ? outcome : 0;
     return hold(core, command, command->wait.missing, update);
 }
@@ -315,7 +383,7 @@ struct page_size {
 };
 
 static bool is_page_full(const struct gs_core *core, const struct page_size *size) {
-    const uint64_t most = core->cold->room > PAGE_BYTES_MIN ? core->cold->room : PAGE_BYTES_MIN;
+    const uint64_t most = request_bytes_max(core);
     return size->warm < PAGE_LOADS_FIRST ? size->cold >= PAGE_LOADS_FIRST || size->warm_bytes > most
                                          : size->warm_bytes / size->warm * (size->warm + size->cold) > most;
 }
@@ -338,7 +406,7 @@ bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, const 
         if (cell->aggregate != NULL) {
             size.warm++;
             size.warm_bytes += cell->warm->counted_bytes;
-        } else if (command->kind == GS_COMMAND_LIST && is_page_full(core, &size)) {
+        } else if (command->kind == GS_COMMAND_LIST && core->config.limits_work && is_page_full(core, &size)) {
             break; /* the list continues here after the loads so far, or else its page ends here */
         } else {
             size.cold++;

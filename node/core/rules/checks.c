@@ -373,6 +373,10 @@ void gs_checks_set_rehearsed(struct gs_core *core, bool has_rehearsed) {
     core->rules->has_rehearsed = has_rehearsed;
 }
 
+bool gs_checks_are_rehearsed(const struct gs_core *core) {
+    return core->rules->has_rehearsed;
+}
+
 uint64_t gs_check_total_steps(const struct gs_core *core) {
     return core->rules->check_steps;
 }

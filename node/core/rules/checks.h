@@ -60,6 +60,7 @@ bool gs_check_accepts_runners_up(struct gs_core *core, const struct gs_write_cha
                                  struct gs_arena *arena);
 /* While this is set, gs_check_judge runs no check, because the same write has passed it in this step's rehearsal. */
 void gs_checks_set_rehearsed(struct gs_core *core, bool has_rehearsed);
+bool gs_checks_are_rehearsed(const struct gs_core *core);
 /* Returns the steps that gs_check_judge has used since the core started. */
 uint64_t gs_check_total_steps(const struct gs_core *core);
 

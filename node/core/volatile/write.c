@@ -27,6 +27,7 @@ struct staged {
 
 /* The staged changes of one event or of an atomic batch. Each change sees the ones before it. */
 struct staging {
+    struct gs_searches searches;
     struct gs_arena arena;
     struct staged *items;
     uint32_t count, capacity;
@@ -178,6 +179,7 @@ static int stage_change(struct gs_core *core, struct staging *staging, const str
     target.write = staging->write;
     struct gs_stamp stamp = {.origin = gs_volatile_writer, .clock = gs_hlc_next(last, core->now_ms)};
     stamp.seq = stamp.clock;
+    stamp.searches = gs_write_is_limited(core, staging->write) ? &staging->searches : NULL;
     struct gs_delta delta;
     ret_change->version = target.version;
     result->already_applied = gs_write_is_applied(change, target.aggregate);

@@ -6,6 +6,7 @@ struct gs_ops_preview gs_ops_preview_begin(const struct gs_stamp *stamp) {
                                              .clock = stamp->clock,
                                              .first_index = stamp->first_index,
                                              .schema = stamp->schema,
+                                             .searches = stamp->searches,
                                              .draws = true,
                                              .overdraws = true}};
 }

@@ -273,7 +273,12 @@ GATE(run_action) {
 
 /* Later gates may read the aggregates, and fill in the results. */
 GATE(loaded) {
-    const int outcome = core->stats.cold > 0 ? gs_cold_await_write(core, command) : GS_GATE_PASS;
+    uint32_t first = 0;
+    /* A batch of which any part was applied, also by an earlier attempt, must report that part. */
+    const bool may_reject = command->limits_loads && core->stats.cold > 0 && attempt->phase == PREPARE &&
+                            !has_begun(command) && gs_write_count_known(core, command, &first) == 0;
+    int outcome = may_reject ? gs_cold_await_gradually(core, command) : GS_GATE_PASS;
+    outcome = outcome == GS_GATE_PASS && core->stats.cold > 0 ? gs_cold_await_write(core, command) : outcome;
     if (outcome != GS_GATE_PASS) {
         return outcome;
     }

@@ -70,6 +70,8 @@ struct gs_write_target {
     uint64_t version;
     char etag[GS_ETAG_SIZE]; /* the current ETag, set if the precondition needs it; "": there is none */
 };
+/* True if the write's searches and checks are limited: for a player's own write, and with GS_LIMIT_WORK. */
+bool gs_write_is_limited(const struct gs_core *core, const struct gs_write *write);
 bool gs_write_wants_etag(const struct gs_write_change *change);
 /* Checks the precondition of one change and builds its delta, in the arena of `violations`. Appends the broken rules to
  * `violations`. Returns 0, or an error with details in `result`. */
@@ -102,6 +104,7 @@ int gs_write_try(struct gs_core *core, struct gs_command *command, uint32_t firs
 struct gs_write_trial *gs_scratch_trial(const struct gs_write_scratch *scratch);
 const struct gs_aggregate *gs_scratch_aggregate(const struct gs_write_scratch *scratch,
                                                 const struct gs_write_change *change, uint64_t *ret_version);
+struct gs_searches *gs_scratch_searches(struct gs_write_scratch *scratch);
 const struct gs_gains *gs_scratch_gains(const struct gs_write_scratch *scratch);
 /* Splits a write that is too large for one event: builds an event of about `bytes` encoded bytes from its first
  * operations that remove data. The event has no changes if all removals together are smaller. Returns 0, GS_ENOMEM, or

@@ -32,6 +32,7 @@ struct gs_write_scratch {
     const struct gs_core *core;
     struct gs_table copies;       /* which lie in the rehearsal's arena */
     struct gs_gains gains;        /* of the writes so far: they count against a maxGain, too */
+    struct gs_searches searches;  /* of all writes */
     struct gs_write_trial *trial; /* borrowed; NULL: this region has only its own rights */
 };
 
@@ -60,6 +61,10 @@ const struct gs_aggregate *gs_scratch_aggregate(const struct gs_write_scratch *s
     const struct copy *copy = find_copy(scratch, change);
     *ret_version = copy->version;
     return copy->aggregate != NULL ? copy->aggregate : copy->real;
+}
+
+struct gs_searches *gs_scratch_searches(struct gs_write_scratch *scratch) {
+    return &scratch->searches;
 }
 
 const struct gs_gains *gs_scratch_gains(const struct gs_write_scratch *scratch) {
@@ -163,7 +168,8 @@ int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct g
         struct gs_event event;
         error = rehearse_one(core, &scratch, &command->request.write.writes[i], arena, &event, result);
         error = error != 0 || result->already_applied ? error : gs_batch_writer_add(&writer, &event);
-        if (error == 0 && gs_check_total_steps(core) > steps_end) {
+        if (error == 0 && gs_check_total_steps(core) > steps_end &&
+            gs_write_is_limited(core, &command->request.write.writes[i])) {
             error = gs_problem_set(&result->problem, GS_ETOOBIG, "",
                                    "the checks of the atomic batch have used more than %d steps: send fewer events, "
                                    "or omit atomic",

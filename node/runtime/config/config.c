@@ -113,6 +113,7 @@ enum setting {
     CLOSE_AFTER,
     SUSPEND_AFTER,
     REPORT_LOST_TOKENS,
+    LIMIT_WORK,
     SETTING_COUNT
 };
 
@@ -327,6 +328,8 @@ static const struct {
         {"GS_CLOSE_AFTER", "close-after", "30000",
          "milliseconds without new events after which an earlier incarnation of this region is closed; 0: never",
          .least = 0, .most = UINT64_C(86400000)},
+    [LIMIT_WORK] = {"GS_LIMIT_WORK", "limit-work", "off",
+                    "on: reject a server's request that would block the node or exceed its memory budget"},
     [REPORT_LOST_TOKENS] = {"GS_REPORT_LOST_TOKENS", "report-lost-tokens", "off",
                             "on: a lost causal token always gets causal_token_lost; off: a repetition can get "
                             "not_caught_up, which clients of 0.4 need"},
@@ -1152,6 +1155,7 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
         error = error != 0 ? error : read_on_off(values, DEV_PLAYERS, &config.has_dev_players, problem);
         error = error != 0 ? error : read_on_off(values, PLAYER_SOCKET_PROBES, &config.probes_sockets, problem);
         error = error != 0 ? error : read_on_off(values, REPORT_LOST_TOKENS, &config.reports_lost_tokens, problem);
+        error = error != 0 ? error : read_on_off(values, LIMIT_WORK, &config.limits_work, problem);
         error = error != 0 ? error : read_on_off(values, TIMERS, &config.runs_timers, problem);
         error = error != 0 ? error : read_on_off(values, DETECTION, &config.detects_violations, problem);
         error = error != 0 ? error : read_sql_states(values, &config, problem);

@@ -100,7 +100,7 @@ struct gs_serve_config {
     uint64_t ack_interval_ms;
     uint64_t start_wait_ms;
     uint64_t catch_up_timeout_ms;
-    bool awaits_peer, accepts_lost_keys, runs_timers, detects_violations, reports_lost_tokens;
+    bool awaits_peer, accepts_lost_keys, runs_timers, detects_violations, reports_lost_tokens, limits_work;
     uint64_t close_after_ms;   /* 0: never */
     uint64_t suspend_after_ms; /* 0: never */
     uint64_t verify_interval_ms;

@@ -1,7 +1,10 @@
-"""One request neither holds the core nor exceeds the memory budget. The tests count bytes and loads, not time.
+"""With GS_LIMIT_WORK=on, one request neither holds the core nor exceeds the memory budget. Without it, a server's
+request is served as released. The tests count bytes and loads, not time.
 
 usage: test_request_bounds.py GLOBALSTATE
 """
+import http.client
+import json
 import pathlib
 import sys
 import unittest
@@ -18,7 +21,8 @@ BUDGET = 64 << 20
 
 class RequestBounds(unittest.TestCase):
     def setUp(self) -> None:
-        cluster = Cluster(PROGRAM, regions=["eu-west"], GS_MEMORY_BYTES=str(BUDGET), GS_QUEUE_TARGET="0")
+        cluster = Cluster(PROGRAM, regions=["eu-west"], GS_MEMORY_BYTES=str(BUDGET), GS_QUEUE_TARGET="0",
+                          GS_LIMIT_WORK="on")
         self.node = self.enterContext(cluster)["eu-west"]
 
     def call(self, *request: Any, bearer: Any = None) -> Any:
@@ -31,8 +35,9 @@ class RequestBounds(unittest.TestCase):
         self.assertEqual(response.status, 201, response)
         return str(response.json["eventId"])
 
-    def restart(self) -> None:
+    def restart(self, **settings: str) -> None:
         self.node.stop()
+        self.node.extra.update(settings)
         pathlib.Path(self.node.directory, "data", "notes", "warm.note").unlink(missing_ok=True)
         self.node.start()
 
@@ -56,6 +61,9 @@ class RequestBounds(unittest.TestCase):
         self.check_too_large(self.call("POST", "/rollback?consequences=false", {"events": ids}), "memory budget")
         self.check_peak()
         self.assertEqual(self.call("POST", "/rollback?consequences=false", {"events": ids[:1]}).json["canceled"], 1)
+        self.restart(GS_LIMIT_WORK="off")
+        unlimited = self.call("POST", "/rollback?consequences=false", {"events": ids[1:]})  # too large for one event
+        self.assertEqual((unlimited.status, "memory budget" in unlimited.json["detail"]), (422, False), unlimited)
 
     def test_a_read_that_repeats_a_large_aggregate(self) -> None:
         self.write("page/a", assign("/text", "x" * 500_000))
@@ -63,6 +71,57 @@ class RequestBounds(unittest.TestCase):
         self.check_too_large(self.call("POST", "/state/read", {"aggregates": [key] * 1000}), "memory budget")
         self.assertEqual(len(self.call("POST", "/state/read", {"aggregates": [key] * 10}).json["items"]), 10)
         self.check_peak()
+        self.restart(GS_LIMIT_WORK="off")
+        connection = http.client.HTTPConnection("127.0.0.1", self.node.http_port, timeout=120)  # for a large response
+        self.addCleanup(connection.close)
+        connection.request("POST", "/state/read", json.dumps({"aggregates": [key] * 140}),
+                           {"Authorization": "Bearer " + token(), "Content-Type": "application/json"})
+        self.assertGreater(len(connection.getresponse().read()), BUDGET)
+
+    def test_requests_for_many_evicted_states(self) -> None:
+        names = [f"{number:03}" for number in range(300)]
+        for name in names:
+            self.write("page/" + name, assign("/text", name * 70_000))
+        keys = [{"type": "page", "id": name} for name in names]
+        events = [event("page/" + name, increment("/n")) for name in names]
+        self.restart(GS_L1_BYTES=str(8 << 20))
+        self.check_too_large(self.call("POST", "/state/read?fields=/n", {"aggregates": keys}), "memory budget")
+        for atomic in (False, True):
+            self.check_too_large(self.call("POST", "/events", {"events": events, "atomic": atomic}), "memory budget")
+        schema = {"fields": {"/n": {"type": "counter"}}}
+        backtest = self.call("POST", "/rules/check", {"type": "page", "schema": schema})
+        if backtest.status == 202:
+            job = backtest.headers["location"]
+            wait_for("the backtest", lambda: self.call("GET", job).json.get("status") != "running")
+            backtest = self.call("GET", job)
+        self.assertIn("memory budget", str(backtest.json))
+        self.check_peak()
+        self.assertEqual(self.call("POST", "/events", {"events": events[-50:] * 4}).status, 201)
+        self.restart(GS_LIMIT_WORK="off")
+        retried = ("POST", "/events", {"events": events}, {"Idempotency-Key": "k"})
+        self.assertEqual(self.call(*retried).status, 201)
+        self.restart(GS_LIMIT_WORK="on")
+        self.assertEqual(self.call(*retried).headers.get("idempotency-replayed"), "true")
+        self.restart(GS_LIMIT_WORK="off")
+        items = self.call("POST", "/state/read?fields=/n", {"aggregates": keys}).json["items"]
+        self.assertEqual([item["state"]["n"] for item in items], [1] * 250 + [5] * 50)
+
+    def test_searches_of_a_large_log(self) -> None:
+        access = {"read": ["*"], "write": {"/n": {"who": ["*"], "ops": ["increment"]}}}
+        wait_for("the schema", lambda: self.call("PUT", "/schema/room", {"access": access}).status == 200)
+        self.write("room/a", *[op("append", "/log", value="x" * 1000)] * 100, op("append", "/log", value=1))
+        search, add = op("require", "/log", contains=1), increment("/n")
+        write = ("PATCH", "/state/room/a", patch(*[search] * 250, add))
+        events = [event("room/a", search, add)] * 300
+        self.check_too_large(self.call(*write), "searching")
+        self.check_too_large(self.call("POST", "/events", {"events": events, "atomic": True}), "searching")
+        self.assertEqual(self.call("POST", "/events", {"events": events[:150], "atomic": True}).status, 201)
+        self.assertEqual(self.call("POST", "/events", {"events": events}).status, 201)
+        self.restart(GS_LIMIT_WORK="off")
+        self.assertEqual(self.call(*write).status, 200)
+        self.assertEqual(self.call("POST", "/events", {"events": events, "atomic": True}).status, 201)
+        self.check_too_large(self.call(*write, bearer=token("ada", "player")), "searching")
+        self.assertEqual(self.node.state("room/a")["n"], 751)
 
     def test_a_list_loads_only_what_fits(self) -> None:
         names = [f"{number:03}" for number in range(200)]
@@ -74,6 +133,8 @@ class RequestBounds(unittest.TestCase):
         while pages[-1]["next"] is not None:
             pages.append(self.call("GET", "/state/page?limit=1000&fields=/reads&cursor=" + pages[-1]["next"]).json)
         self.assertEqual([item["aggregateId"] for page in pages for item in page["items"]], names)
+        self.restart(GS_LIMIT_WORK="off")
+        self.assertEqual(len(self.call("GET", "/state/page?limit=1000&fields=/reads").json["items"]), len(names))
 
     def test_a_player_replaces_a_shared_map_repeatedly(self) -> None:
         access = {"read": ["*"], "write": {"/map": {"who": ["/members"], "ops": ["set"]}}}
@@ -92,6 +153,8 @@ class RequestBounds(unittest.TestCase):
         events = [event("costly/a", increment("/n"))] * 1000
         self.check_too_large(self.call("POST", "/events", {"events": events, "atomic": True}), "steps")
         self.assertEqual(self.call("GET", "/state/costly/a").status, 404)
+        self.restart(GS_LIMIT_WORK="off")
+        self.assertEqual(self.call("POST", "/events", {"events": events, "atomic": True}).status, 201)
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 
 usage: test_deadlines.py GLOBALSTATE
 """
+import itertools
 import os
 import signal
 import sys
@@ -9,7 +10,7 @@ import unittest
 from typing import Any
 
 from support import suspensions
-from support.builders import assign, increment, patch
+from support.builders import assign, event, increment, patch
 from support.cluster import REGIONS, Cluster, wait_for
 from support.forwarder import Network
 from support.http_client import token
@@ -83,6 +84,36 @@ class Deadlines(unittest.TestCase):
             cluster.network.heal()
             cluster.wait_converged()
             self.assertEqual((us.state("player/a"), us.state("t/b")), ({"n": 1}, {}))
+
+    def test_no_kind_of_write_is_both_rejected_and_applied(self) -> None:
+        """The deadlines end at all stages of a write. Most writes move a home, and each is repeated with its key."""
+        source = "function run(ctx) ctx.change('player', 'a', {{op = 'increment', path = '/n', by = 1}}) end"
+        pair = [event("t/first", increment("/n")), event("player/a", increment("/n"))]
+        with Postgres() as database, Cluster(PROGRAM, [EU, US], start=False) as cluster:
+            eu, us = cluster
+            eu.extra["DATABASE_URL"] = database.url()
+            cluster.start()
+            cluster.wait_linked()
+            put_schema(us, "player", {"writes": "home"})
+            self.assertLess(eu.call("PUT", "/actions/add", {"source": source}).status, 300)
+            wait_for("homes", lambda: all(n.call("GET", "/state/player/a/home").json.get("agreed") for n in cluster))
+            deadlines = (2, 20, 2000)
+            for ms, number in itertools.product(deadlines, range(7)):
+                latest = us.call_linked("POST", "/events", pair[1])
+                request = (("PATCH", "/state/player/a", ADD), ("POST", "/actions/add", {}),
+                           ("POST", "/events", {"events": pair}), ("POST", "/events", {"events": pair, "atomic": True}),
+                           ("PUT", f"/state/player/p{ms}", {"n": 1}), ("DELETE", f"/state/player/p{ms}", None),
+                           ("POST", "/rollback", {"events": [latest.json["eventId"]]}))[number]
+                headers = {"Idempotency-Key": f"{ms}-{number}", "Causal-Token": latest.headers["causal-token"],
+                           "Causal-Wait": "30000", "Wait": "30000", "Stored-In": str(1 + number % 2)}
+                first = eu.call(*request, {**headers, "Prefer": f"deadline={ms}"})
+                second = eu.call(*request, headers)
+                is_rejected = first.status >= 400 and first.json["code"] == "overloaded"
+                self.assertLess(second.status, 300, second)
+                self.assertEqual("idempotency-replayed" in second.headers, not is_rejected, (request, first, second))
+            cluster.wait_converged()
+            rounds = len(deadlines)
+            self.assertEqual((us.state("player/a"), us.state("t/first")), ({"n": 10 * rounds}, {"n": 2 * rounds}))
 
     def test_a_slow_store_gets_only_the_writes_that_it_can_take_in_time(self) -> None:
         """The burst needs at least 10 s of the store's time, which is in proportion to the bytes."""
