@@ -10,7 +10,7 @@ measure the capacity. They then make purchases at half of it, at five times it f
   useful      the purchases that were acknowledged during the peak, divided by the capacity
   requests    the requests that the nodes received for each call of the peak and after it
   recovery    the seconds after the peak until no call is rejected, and 90% of each second's calls take at most twice
-              the 99th percentile before the peak, plus 50 ms
+              the 99th percentile before the peak, plus 50 ms; 20 means that the run ended first
   fenced      the regions that were ever fenced
 
 The exit status is 1 unless every region's log has each acknowledged call once, each uncertain call at most once, and
@@ -46,7 +46,7 @@ SLOW_LOG = """CREATE FUNCTION public.slow() RETURNS trigger AS $$
 BEGIN PERFORM pg_sleep(octet_length(NEW.record) / {}.0); RETURN NEW; END $$ LANGUAGE plpgsql;
 CREATE TRIGGER slow BEFORE INSERT ON global_state.delta_log FOR EACH ROW EXECUTE FUNCTION public.slow()"""
 PLAYERS = 300  # in each region
-WARM_UP, MEASURING, BEFORE, PEAK, AFTER = 2, 6, 4, 15, 14  # seconds
+WARM_UP, MEASURING, BEFORE, PEAK, AFTER = 2, 6, 4, 15, 20  # seconds
 TICK_SECONDS, BURST_SECONDS = 0.005, 0.1
 SECOND_RUN = 9 * 10 ** 7  # the number of the first call after the measurement of the capacity
 
@@ -120,6 +120,10 @@ def count_requests(cluster: Any) -> float:
                for count in re.findall(pattern, node.call("GET", "/metrics").body.decode(), re.MULTILINE))
 
 
+def count_moves(cluster: Any) -> float:
+    return sum(float(node.metric("gs_homes_came_total")) for node in cluster)
+
+
 def rate_between(calls: list[Call], begin: float, end: float) -> float:
     return sum(call.outcome == "acknowledged" and begin <= call.ended < end for call in calls) / (end - begin)
 
@@ -176,7 +180,7 @@ def measure(cluster: Any, options: argparse.Namespace, in_progress: int) -> tupl
     first = play(cluster, options.client, 0, (-in_progress, WARM_UP + MEASURING))
     capacity = rate_between(first, WARM_UP, WARM_UP + MEASURING)
     cluster.wait_converged()
-    requests, fenced = count_requests(cluster), set()
+    requests, moves, fenced = count_requests(cluster), count_moves(cluster), set()
     with ThreadPoolExecutor(1) as pool:
         playing = pool.submit(play, cluster, options.client, SECOND_RUN, (capacity / 2, BEFORE), (5 * capacity, PEAK),
                               (capacity / 2, AFTER))
@@ -192,7 +196,7 @@ def measure(cluster: Any, options: argparse.Namespace, in_progress: int) -> tupl
     outcomes = collections.Counter(call.outcome for call in calls)
     if options.verbose:
         print_seconds(calls)
-        print(dict(outcomes), "moved homes:", [node.metric("gs_homes_came_total") for node in cluster])
+        print(dict(outcomes), "moved homes:", count_moves(cluster) - moves)
     return first + calls, (
         f"capacity {capacity:.0f}/s, {len(calls)} calls: uncertain {outcomes['uncertain'] / len(calls):.2%}, "
         f"useful {rate_between(calls, BEFORE, BEFORE + PEAK) / capacity:.2f}, "
@@ -224,7 +228,7 @@ def main() -> int:
     parser.add_argument("client")
     parser.add_argument("--limit", action="append", choices=("database", "cpu"))
     parser.add_argument("--bytes", type=int, nargs=3, default=[25000] * 3, help="per second, for each database")
-    parser.add_argument("--cores", type=float, default=0.1, help="for each node")
+    parser.add_argument("--cores", type=float, default=0.05, help="for each node")
     parser.add_argument("--verbose", action="store_true", help="prints each second")
     options = parser.parse_args()
     return int(sum(run(options, limit) for limit in options.limit or ("database", "cpu")) > 0)

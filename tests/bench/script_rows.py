@@ -89,7 +89,7 @@ def peak(stage: Stage) -> str:
     lines = script(stage, "peak", Path(stage.options.load).with_name("peak_client")).splitlines()[-2:]
     names = ["capacity", "uncertain", "useful", "requests", "recovery", "fenced"]
     return markdown(["limit", *names], *([title, *(re.findall(f"{name} ([^,]+)", line)[0] for name in names)]
-                                         for title, line in zip(("slow databases", "0.1 cores per node"), lines)))
+                                         for title, line in zip(("slow databases", "0.05 cores per node"), lines)))
 
 
 def rollback_table(stage: Stage, titles: dict[str, str], *flags: object) -> str:

@@ -64,7 +64,7 @@ static void estimate_latency(struct gs_congestion *congestion, uint64_t bytes, u
     } else if (differs) {
         const uint64_t small_ms = small == bytes ? took_ms : congestion->other_ms;
         const uint64_t large_ms = small == bytes ? congestion->other_ms : took_ms;
-        const uint64_t variable_ms = large_ms > small_ms ? (large_ms - small_ms) * small / (large - small) : 0;
+        const uint64_t variable_ms = large_ms > small_ms ? (large_ms - small_ms) * small / larger(large - small, 1) : 0;
         const uint64_t intercept_ms = smaller(small_ms - smaller(variable_ms, small_ms), large_ms);
         congestion->fixed_ms = (congestion->fixed_ms + intercept_ms) / 2;
     }

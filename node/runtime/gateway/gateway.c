@@ -139,6 +139,16 @@ static bool is_always_taken(const struct gs_command *command) {
            (command->kind == GS_COMMAND_READ && command->request.read.region.length > 0);
 }
 
+/* A command with a deadline waits in its front, where it can be rejected cheaply, even before an overload has begun.
+ * The first second of a peak would otherwise give the core several seconds of work. The caller holds the lock. */
+static bool must_wait_in_front(const struct gs_gateway *gateway, const struct gs_command *command, int64_t now_ms) {
+    const struct gs_pending_command *call = command->owner;
+    const struct gs_admission *admission = &gateway->admission;
+    return command->deadline_mono_ms != 0 && call->waiting.will_retry && admission->waiting >= GS_OVERLOAD_CALLS_MIN &&
+           gs_admission_limit_ms(admission) > 0 &&
+           gs_admission_oldest_ms(admission, now_ms) > gs_admission_limit_ms(admission);
+}
+
 /* 0, or why the command is not taken. */
 static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool *ret_wakes) {
     struct gs_pending_command *call = command->owner;
@@ -151,7 +161,8 @@ static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool 
         error = GS_ESHUTDOWN;
     } else if (gateway->count == GS_CORE_COMMANDS_MAX) {
         error = gs_command_shed(command);
-    } else if (!is_always_taken(command) && must_reject(gateway, now_ms) &&
+    } else if (!is_always_taken(command) &&
+               (must_reject(gateway, now_ms) || must_wait_in_front(gateway, command, now_ms)) &&
                (call->waiting.is_player || !gs_admission_is_held_by_players(&gateway->admission))) {
         gateway->admission.refused += call->waiting.will_retry ? 0 : 1;
         error = gs_command_shed(command);

@@ -25,7 +25,7 @@ enum {
     RETRY_MS = 1,              /* while the gateway rejects commands */
     DEADLINE_STEP_MS = 2,      /* the least time between two scans of the deadlines */
     SHED_STEP_MS = 20,         /* the same for the commands that the gateway has not accepted */
-    METER_MS = 500,            /* the gateway's rate is measured for at least this long */
+    METER_MS = 250,            /* the gateway's rate is measured for at least this long */
     PATIENCE_SHARE = 4,        /* such a command waits for this share of its deadline */
     FULL_PATIENCE_SHARE = 32   /* or for this one, while later requests age unseen in the socket */
 };
