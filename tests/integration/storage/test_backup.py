@@ -64,27 +64,30 @@ class Backup(unittest.TestCase):
                                      cluster.token_file).returncode, 0)
 
     def check_damage(self, node, path):
-        """One bit, anywhere: it is named, and nothing is restored from it."""
+        """One bit, anywhere, or a byte in an empty file: it is named, and nothing is restored from it."""
         for name in os.listdir(path):
             file = os.path.join(path, name)
             if os.path.isdir(file):
                 continue
-            place = os.path.getsize(file) * 2 // 3
+            size = os.path.getsize(file)
+            place = size * 2 // 3
             with open(file, "r+b") as bytes_of:
                 bytes_of.seek(place)
-                byte = bytes_of.read(1)[0]
+                byte = bytes_of.read(1)[0] if size else 0
                 bytes_of.seek(place)
                 bytes_of.write(bytes([byte ^ 4]))
             done = self.command(node, "backup", "--check", path)
             self.assertEqual(done.returncode, 1, done)
-            self.assertRegex(done.stdout, f"^{name} is damaged")
+            finding = f"{name} is damaged" if size else f"{name} has 1 bytes, but the manifest lists 0"
+            self.assertRegex(done.stdout, f"^{finding}")
             done = self.command(node, "restore", path, "--data-dir", node.directory + "/never", "--store",
                                 f"sqlite:{node.directory}/never/s.db")
             self.assertEqual((done.returncode, os.path.exists(node.directory + "/never/s.db")), (1, False), done)
-            self.assertIn(f"{name} is damaged", done.stderr)
+            self.assertIn(finding, done.stderr)
             with open(file, "r+b") as bytes_of:
                 bytes_of.seek(place)
                 bytes_of.write(bytes([byte]))
+                bytes_of.truncate(size)
         self.assertEqual(self.command(node, "backup", "--check", path).returncode, 0)
 
     def test_a_region_on_a_new_machine(self):
