@@ -35,6 +35,9 @@ test('simulation-database', simulate, args: ['--options', 'shipped,database', '-
 test('simulation-suspensions-without-schema', simulate, args: ['--suspensions', '--options', 'none', '--first', '202101000011', '--seeds', '1'], suite: 'simulation', timeout: 60)
 test('simulation-merge-under-a-wrong-clock', simulate, args: ['--suspensions', '--options', 'shipped', '--first', '220', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# A retired region alone holds events of a restored one, and can keep no link to their author.
+test('simulation-retired-finder', simulate, args: ['--homes', '--options', 'catch-up,redo,queues,newest,dials', '--first', '13500003', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
 # A peer applies a verdict of a lost disk from its causal queue, after it has acknowledged the new incarnation.
 test('simulation-queued-verdict', simulate, args: ['--verdicts', '--options', 'none', '--first', '462298000033', '--seeds', '1'], suite: 'simulation', timeout: 60)
 

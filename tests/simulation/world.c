@@ -471,10 +471,12 @@ bool sim_world_run(struct sim_world *world, const struct sim_plan *plan) {
     if (!world->failed && (!calls_done(world) || !sim_all_agree(world) || !sim_all_closed(world) ||
                            !sim_forks_done(world) || !sim_forms_open(world))) {
         sim_print_vectors(world);
-        sim_fail(world, "not settled %llu ms after everything healed: calls %s, vectors %s, ended lives %s, forms %s",
-                 (unsigned long long)plan->settle_ms, calls_done(world) ? "done" : "open",
-                 sim_all_agree(world) ? "equal" : "differ", sim_all_closed(world) ? "closed" : "open",
-                 sim_forms_open(world) ? "written" : "not written");
+        sim_fail(
+            world,
+            "not settled %llu ms after everything healed: calls %s, vectors %s, ended lives %s, forks %s, forms %s",
+            (unsigned long long)plan->settle_ms, calls_done(world) ? "done" : "open",
+            sim_all_agree(world) ? "equal" : "differ", sim_all_closed(world) ? "closed" : "open",
+            sim_forks_done(world) ? "settled" : "open", sim_forms_open(world) ? "written" : "not written");
     }
     if (!sim_drains_done(world)) {
         sim_fail(world, "drain: everything is well, and a recalled drain does not end");

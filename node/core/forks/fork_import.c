@@ -630,9 +630,10 @@ int gs_import_erase_subject(struct gs_core *core, struct gs_slice subject) {
 }
 
 /* Of events that were found, those of other regions: their authors may have found them, too. They would write them
- * under the same keys, so what arrives from them is known for what it is; two that cross would both count. */
+ * under the same keys, so what arrives from them is known for what it is; two that cross would both count. A retired
+ * region keeps no link for long and cannot write, so it lists the events instead of waiting for their authors. */
 static bool is_for_others(const struct gs_core *core, const struct gs_import_item *item) {
-    if (!core->import->notes[item->note].found || core->import->notes[item->note].is_suspension) {
+    if (!core->import->notes[item->note].found || core->import->notes[item->note].is_suspension || core->mode.retired) {
         return false;
     }
     /* Not by the registry: the cut may have left nothing of that life. */
