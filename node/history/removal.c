@@ -3,6 +3,8 @@
 #include "node/history/locate.h"
 #include "node/store/log/rewrite.h"
 
+#include <time.h>
+
 enum {
     ENTRIES_AT_ONCE = 256,
     EMPTY_RECORDS_MAX = 64,
@@ -11,8 +13,6 @@ enum {
     REWRITES_MAX = 32, /* of one step, because commits wait while the store writes them */
     REWRITE_BYTES_MAX = 128 * 1024
 };
-
-static const uint64_t SHORTEST_MONTH_MS = UINT64_C(28) * 24 * 3600 * 1000;
 
 struct step {
     struct gs_removal_walk *walk;
@@ -110,26 +110,40 @@ static int find_index_start(struct step *step, uint64_t *ret_position) {
     return error == GS_ENOTFOUND ? 0 : error; /* the log ends at its base */
 }
 
-/* Whether two records may be so far apart in time that a whole month lies between them. */
-static bool may_span_month(struct step *step, uint64_t first, uint64_t last) {
-    struct gs_located early = {0}, late = {0};
-    return gs_locate_record(step->reader, first, &early) != 0 || gs_locate_record(step->reader, last, &late) != 0 ||
-           gs_hlc_ms(late.head.clock_last) >= gs_hlc_ms(early.head.clock_last) + SHORTEST_MONTH_MS;
+/* The calendar month in which a record begins, or -1 if the record cannot be read. */
+static int month_of(struct step *step, uint64_t position) {
+    struct gs_located found = {0};
+    struct tm utc;
+    const int error = gs_locate_record(step->reader, position, &found);
+    const time_t seconds = (time_t)(gs_hlc_ms(found.head.clock_first) / 1000);
+    return error == 0 && gmtime_r(&seconds, &utc) != NULL ? utc.tm_year * 12 + utc.tm_mon : -1;
 }
 
-/* Whether the index certainly has every month between two records. It looks at one record or more of each month. */
-static bool lists_months(struct step *step, uint64_t first, uint64_t last) {
-    while (first + 1 < last && may_span_month(step, first, last)) {
-        uint64_t next = last;
-        do {
-            next = first + (next - first) / 2;
-        } while (next > first + 1 && may_span_month(step, first, next));
-        if (!lists_next_change(step, next - 1)) {
+/* Whether the index has the first record of every month that begins between `first` and `last`. A dropped month lacks
+ * it, even if a later event has created the month again. The search ends at `indexed`, because `last` may be a late
+ * record of an earlier month. Such records can also make it skip a month, which therefore counts as missing. */
+static bool lists_months(struct step *step, uint64_t first, uint64_t last, uint64_t indexed) {
+    for (int month = month_of(step, first); month >= 0; month++) {
+        uint64_t next = indexed + 1;
+        int next_month = 0;
+        while (first + 1 < next && first < last) {
+            const uint64_t middle = first + (next - first) / 2;
+            const int found = month_of(step, middle);
+            if (found < 0) {
+                return false;
+            }
+            *(found > month ? &next : &first) = middle;
+            next_month = found > month ? found : next_month;
+        }
+        if (next > last || next > indexed) {
+            return true;
+        }
+        if (next_month != month + 1 || !lists_next_change(step, first)) {
             return false;
         }
         first = next;
     }
-    return true;
+    return false;
 }
 
 /* The index lacks the versions after `walk->version`, whose records are not after the one at `position`. */
@@ -140,7 +154,7 @@ static int note_gap(struct step *step, uint64_t position) {
     if (error == 0 && start < until && step->reader->methods->entries_from != NULL) {
         uint64_t last = 0, indexed = 0;
         error = step->reader->methods->extent(step->reader, &last, &indexed);
-        start = error == 0 && lists_months(step, start, position < indexed ? position : indexed) ? start : until;
+        start = error == 0 && lists_months(step, start, position, indexed) ? start : until;
     }
     until = start < until ? start : until;
     step->walk->scan_until = until > step->walk->scan_until ? until : step->walk->scan_until;

@@ -563,6 +563,33 @@ static void test_an_erasure_finds_a_dropped_month_after_retention_and_an_older_m
     }
 }
 
+/* February is dropped while it is the current month, so the next event creates it again. */
+static void test_an_erasure_finds_a_month_that_was_created_again(void **state) {
+    struct pair *pair = *state;
+    befriend(pair, 6, 7);
+    pair->now_ms += 25 * DAY_MS;
+    befriend(pair, 0, 5);
+    pair->now_ms += 10 * DAY_MS;
+    befriend(pair, 5, 7);
+    retain(pair, "20d");
+    for (int i = 0; i < LAYOUTS; i++) {
+        store_fixture_close(pair->fixtures[i]);
+        ask(pair, i, "DROP TABLE event_store_2024_02");
+        store_fixture_open(pair->fixtures[i]);
+    }
+    befriend(pair, 0, 7);
+    for (int i = 0; i < LAYOUTS; i++) {
+        assert_int_equal(find_rewrites(pair, i, 6), 1U << 8 | 1U << 15);
+    }
+    /* Now the log ends with a late event of January. */
+    pair->now_ms -= 10 * DAY_MS;
+    append(pair, 1, &(struct draft){.type = "late", .ops = "[]", .actor = text("babbage"), .count = 1}, 1);
+    project(pair);
+    for (int i = 0; i < LAYOUTS; i++) {
+        assert_int_equal(find_rewrites(pair, i, 5), 1U << 7 | 1U << 14);
+    }
+}
+
 /* Converts the plain database, and returns the server's message if that fails. */
 static const char *convert(struct pair *pair) {
     static struct gs_pg_link link;
@@ -626,6 +653,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_an_erasure_reads_a_month_only_if_one_was_dropped, setup, teardown),
         cmocka_unit_test_setup_teardown(test_an_erasure_finds_a_dropped_month_after_retention_and_an_older_month, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(test_an_erasure_finds_a_month_that_was_created_again, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_table_of_events_converts, setup, teardown),
         cmocka_unit_test_setup_teardown(test_packed_events_convert, setup, teardown),
     };
