@@ -1,4 +1,5 @@
 #include "node/runtime/repair/healer.h"
+#include "node/base/clock.h"
 #include "node/base/system/log.h"
 
 #include "gossip/message.h"
@@ -16,6 +17,7 @@ enum {
     SLICE_ROWS = 1024,
     ANSWER_MS = 3000,
     ROUND_PAUSE_MS = 1000, /* when every link was asked in vain */
+    BLOCKED_MS = 5000,     /* after the store was locked or unreachable */
     GIVE_UP_MS = 15000,    /* without progress, if it is not patient */
     COMPLAIN_FIRST_MS = 5000,
     COMPLAIN_MS = 60000,
@@ -23,7 +25,7 @@ enum {
     SHOWN_BYTES = 6   /* of an origin, in a complaint */
 };
 
-enum stage { IDLE, WALKING, FETCHING, WRITING };
+enum stage { IDLE, WALKING, FETCHING, WRITING, BLOCKED };
 
 struct gs_healer {
     struct gs_healer_config config;
@@ -172,7 +174,11 @@ static int write_rows(struct gs_store *store, void *context) {
     if (healer->finder != NULL) {
         gs_finder_doubt(healer->finder, healer->positions, healer->damage.row_count);
     }
-    return store->methods->heal(store, healer->positions, healer->records, healer->damage.row_count);
+    const int error = store->methods->heal(store, healer->positions, healer->records, healer->damage.row_count);
+    if (error == GS_ESTORE) {
+        gs_log(GS_LOG_ERROR, "log_damaged", "the repair of the log will be repeated: %s", store->trouble);
+    }
+    return error;
 }
 
 /* record 17: eu-west, events 100 to 120 */
@@ -194,6 +200,11 @@ static void report(struct gs_healer *healer, uint32_t index) {
 static void on_written(void *context, int error) {
     struct gs_healer *healer = context;
     uint32_t count = healer->damage.row_count;
+    if (error == GS_ESTORE && healer->patient) { /* a serving node scans its log again by itself */
+        healer->stage = BLOCKED;
+        healer->pause_until_mono_ms = gs_mono_ms() + BLOCKED_MS;
+        return;
+    }
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         report(healer, i);
     }
@@ -311,6 +322,10 @@ static void go_on(struct gs_healer *healer, uint64_t mono_ms) {
 }
 
 void gs_healer_tick(struct gs_healer *healer, uint64_t mono_ms) {
+    if (healer->stage == BLOCKED && mono_ms >= healer->pause_until_mono_ms &&
+        gs_store_thread_call(healer->store, write_rows, on_written, healer) == 0) {
+        healer->stage = WRITING;
+    }
     if (healer->stage != FETCHING) {
         return;
     }

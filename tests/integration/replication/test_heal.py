@@ -114,6 +114,23 @@ class Heal(unittest.TestCase):
         self.assertEqual({name: (at[0], at[2]) for name, at in now.items()},
                          {name: (at[0], at[2]) for name, at in before.items()})
 
+    def test_a_repair_before_the_start_waits_for_a_lock(self):
+        server = self.enterContext(Postgres())
+        self.begin(regions=(EU, US), GS_SQL_LAYOUT="plain")
+        node = self.cluster[US]
+        node.extra["DATABASE_URL"] = server.url()
+        before = self.filled()
+        node.stop()
+        server.query("UPDATE global_state.delta_log SET record = 'damaged' WHERE position = 10; "
+                     "DELETE FROM global_state.checkpoints")
+        with server.transaction("LOCK log_subjects") as pid:
+            node.start(wait=False)
+            wait_for("it names the lock", lambda: f"the locks of session {pid} " in node.log())
+        node.wait_ready()
+        self.assert_healed(node, [10])
+        self.assertEqual({name: at[2] for name, at in node.states("player").items()},
+                         {name: at[2] for name, at in before.items()})
+
     def salvage(self, node, *more):
         return self.cluster.run("salvage", "--store", "sqlite:" + path_of(node), "--data-dir",
                                 os.path.join(node.directory, "data"), "--trust", self.cluster.trust_file, *more)
