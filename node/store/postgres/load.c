@@ -19,15 +19,18 @@ static bool is_kind(const struct gs_pg_entry *entry, const char *kinds) {
     return strstr(kinds, word) != NULL;
 }
 
-/* Whether one of the node's scripts has "KIND name", followed by a space or a parenthesis. */
-static bool is_in_scripts(const char *kind, const char *name) {
+/* Whether one of the node's scripts has "KIND name", followed by a space or a parenthesis. Unless `part` is NULL, the
+ * rest of that statement must contain it. */
+static bool is_in_scripts(const char *kind, const char *name, const char *part) {
     char phrase[2 * GS_PG_NAME_MAX];
     (void)snprintf(phrase, sizeof phrase, "%s %.*s", kind, (int)strcspn(name, "("), name);
     const size_t migrations = gs_postgresql_migration_count;
     for (size_t i = 0; i < migrations + gs_compact_migration_count; i++) {
         const char *sql = i < migrations ? gs_postgresql_migrations[i].sql : gs_compact_migrations[i - migrations].sql;
         for (const char *at = strstr(sql, phrase); at != NULL; at = strstr(at + 1, phrase)) {
-            if (at[strlen(phrase)] == ' ' || at[strlen(phrase)] == '(') {
+            const char *found = part != NULL ? strstr(at, part) : at, *end = strstr(at, ";\n");
+            if ((at[strlen(phrase)] == ' ' || at[strlen(phrase)] == '(') && found != NULL &&
+                (end == NULL || found < end)) {
                 return true;
             }
         }
@@ -38,7 +41,7 @@ static bool is_in_scripts(const char *kind, const char *name) {
 static bool is_own(const struct gs_pg_entry *entry) {
     const char *trigger = is_kind(entry, "|TRIGGER|") ? strchr(entry->name, ' ') : NULL;
     return is_kind(entry, "|TABLE|VIEW|FUNCTION|TYPE|TRIGGER|") &&
-           is_in_scripts(entry->kind, trigger != NULL ? trigger + 1 : entry->name);
+           is_in_scripts(entry->kind, trigger != NULL ? trigger + 1 : entry->name, NULL);
 }
 
 /* The other entries describe the session, the database, and the schema itself, which exists. */
@@ -278,6 +281,47 @@ int gs_pg_load_begin(struct gs_pg_load *load, const char *url, const char *path,
     return error;
 }
 
+/* Whether a part of a table has not been restored. */
+static bool has_failed(const struct gs_pg_load *load, const char *kinds, const char *table) {
+    for (uint32_t i = 0; i < load->archive.count; i++) {
+        const struct gs_pg_entry *entry = &load->archive.entries[i];
+        if (!entry->is_restored && is_kind(entry, kinds) && strncmp(entry->name, table, strlen(table)) == 0 &&
+            entry->name[strlen(table)] == ' ') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A trigger that has failed may have filled a studio's column in one of the node's tables. The plain layout has created
+ * event_rows under the name event_store. */
+static int allow_nulls(struct gs_pg_load *load, struct gs_pg_link *link) {
+    PGresult *columns = NULL;
+    int error = gs_pg_link_query(
+        link,
+        "SELECT c.relname, replace(root.relname, 'event_rows', 'event_store'), format(' %s ', attname), "
+        "format('ALTER TABLE %s ALTER %I DROP NOT NULL', attrelid::regclass, attname), "
+        "format('ALTER TABLE %s ALTER %I SET NOT NULL;', attrelid::regclass, attname) FROM pg_class c JOIN pg_class "
+        "root ON root.oid = coalesce(pg_partition_root(c.oid), c.oid) JOIN pg_attribute ON attrelid = root.oid WHERE "
+        "c.relnamespace = 'global_state'::regnamespace AND attnum > 0 AND attnotnull AND NOT atthasdef AND "
+        "attidentity = ''",
+        &columns);
+    for (int row = 0; error == 0 && row < PQntuples(columns); row++) {
+        const char *name = PQgetvalue(columns, row, 0), *root = PQgetvalue(columns, row, 1);
+        const char *column = PQgetvalue(columns, row, 2);
+        if (has_failed(load, "|TRIGGER|", name) && is_in_scripts("TABLE", root, NULL) &&
+            !is_in_scripts("TABLE", root, column)) {
+            error = gs_pg_link_command(link, PQgetvalue(columns, row, 3));
+            gs_restore_warn(&load->warnings, error == 0 ? PQgetvalue(columns, row, 4) : "",
+                            "a missing trigger may have filled the column%sof %s, which %s", column, name,
+                            error == 0 ? "now allows NULL" : "can make the node's writes fail");
+            error = error == GS_EIO ? 0 : error;
+        }
+    }
+    PQclear(columns);
+    return error;
+}
+
 /* Forced row security applies to the owner too. It ends on the node's tables if a policy of the table has failed, or if
  * none admits the node's role. It stays in effect for other roles. */
 static int admit_node(struct gs_pg_load *load, struct gs_pg_link *link) {
@@ -293,13 +337,8 @@ static int admit_node(struct gs_pg_load *load, struct gs_pg_link *link) {
         &tables);
     for (int row = 0; error == 0 && row < PQntuples(tables); row++) {
         const char *name = PQgetvalue(tables, row, 0), *root = PQgetvalue(tables, row, 1);
-        bool is_admitted = PQgetvalue(tables, row, 4)[0] == 't';
-        for (uint32_t i = 0; i < load->archive.count; i++) {
-            const struct gs_pg_entry *entry = &load->archive.entries[i];
-            is_admitted &= entry->is_restored || !is_kind(entry, "|POLICY|") ||
-                           strncmp(entry->name, name, strlen(name)) != 0 || entry->name[strlen(name)] != ' ';
-        }
-        if (!is_admitted && is_in_scripts("TABLE", root)) {
+        const bool is_admitted = PQgetvalue(tables, row, 4)[0] == 't' && !has_failed(load, "|POLICY|", name);
+        if (!is_admitted && is_in_scripts("TABLE", root, NULL)) {
             error = gs_pg_link_command(link, PQgetvalue(tables, row, 2));
             gs_restore_warn(&load->warnings, PQgetvalue(tables, row, 3),
                             "row security no longer applies to the owner of %s, because it could lock the node out",
@@ -328,6 +367,7 @@ int gs_pg_load_additions(struct gs_pg_load *load, const char *url, struct gs_pro
             gs_restore_warn(&load->warnings, "", "TABLE %s was restored without its rows", entry->name);
         }
     }
+    error = error != 0 ? error : allow_nulls(load, &link);
     error = error != 0 ? error : admit_node(load, &link);
     return close_link(&link, error != 0 ? error : load->warnings.failed, problem);
 }

@@ -7,6 +7,7 @@ TEST_POSTGRES_BIN can name the directory of another version of PostgreSQL.
 import json
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import unittest
@@ -38,6 +39,8 @@ FAILING = [
     ("ALTER TABLE aggregates ADD rank bigint NOT NULL GENERATED ALWAYS AS (CASE WHEN version > 0 THEN "
      "public.one(version) ELSE 0 END) STORED", "column rank", "ADD rank bigint GENERATED"),
     ("ALTER TABLE aggregates ALTER id SET DEFAULT public.one(1)", "column id", "ADD id text DEFAULT"),
+    ("ALTER TABLE {wide} ADD region text NOT NULL DEFAULT ''; ALTER TABLE {wide} ALTER region DROP DEFAULT",
+     "trigger fill", "ALTER region SET NOT NULL"),
     ("CREATE VIEW team_list AS TABLE public.teams", "team_list", "VIEW global_state.team_list"),
     ("CREATE TABLE heirs () INHERITS (public.teams); INSERT INTO heirs VALUES (1)", "heirs", "global_state.heirs"),
     ("CREATE POLICY everyone ON delta_log USING (true); ALTER TABLE delta_log ENABLE ROW LEVEL SECURITY; "
@@ -50,6 +53,12 @@ FAILING = [
     ("CREATE PUBLICATION warehouse FOR TABLE aggregates", "publication warehouse", "PUBLICATION warehouse FOR TABLE"),
     ("CREATE STATISTICS public.pairs ON type, version FROM aggregates", "object pairs", "STATISTICS public.pairs"),
 ]
+# Every table gets a trigger that will fail, and that could fill a column.
+FILL = """;DO $$ DECLARE name text; BEGIN
+    FOR name IN SELECT relname FROM pg_class
+        WHERE relnamespace = 'global_state'::regnamespace AND relkind IN ('r', 'p') AND NOT relispartition LOOP
+        EXECUTE format('CREATE TRIGGER fill BEFORE INSERT ON %I FOR EACH ROW EXECUTE FUNCTION public.tell()', name);
+    END LOOP; END $$"""
 SELF_CONTAINED = """
 CREATE TYPE color AS ENUM ('red');
 CREATE TABLE firings (id serial PRIMARY KEY, color color NOT NULL DEFAULT 'red');
@@ -77,6 +86,7 @@ class Additions(unittest.TestCase):
         self.node = self.cluster["eu-west"]
         self.buy(self.source, 1)
         self.backup = pathlib.Path(self.cluster.directory, "backup")
+        self.path = self.source.bin
 
     @staticmethod
     def sql(server, text):
@@ -90,7 +100,7 @@ class Additions(unittest.TestCase):
         self.node.stop()
 
     def command(self, *arguments):
-        done = self.cluster.run(*map(str, arguments), **{**self.node.environment(), "PATH": self.source.bin})
+        done = self.cluster.run(*map(str, arguments), **{**self.node.environment(), "PATH": self.path})
         self.assertEqual(done.returncode, 0, done)
         return done
 
@@ -116,7 +126,7 @@ class Additions(unittest.TestCase):
                                     "'\"event_store_\"YYYY_MM') FROM event_store")
         wide = events if layout == "plain" else "delta_log"  # The compact events take no further column.
         self.sql(self.source, "CREATE ROLE analyst;" + OUTSIDE + ";".join(
-            sql.format(events=events, month=month, wide=wide) for sql, _, _ in FAILING))
+            sql.format(events=events, month=month, wide=wide) for sql, _, _ in FAILING) + FILL)
         predicted = self.back_up()
         self.assertEqual(self.warnings("backup", "--check", self.backup), predicted)
         self.lose_server()
@@ -126,8 +136,11 @@ class Additions(unittest.TestCase):
             self.assertIn(sql, "\n".join(warning["sql"] for warning in reported))
         self.assertEqual(self.sql(self.target, f"SELECT DISTINCT mood FROM {wide}"), [["happy"]])
         self.assertEqual(self.sql(self.target, "SELECT count(*) FROM pg_class WHERE relrowsecurity"), [["2"]])
-        own = ("SELECT tgname FROM pg_trigger WHERE NOT tgisinternal AND tgname <> 'tell' UNION ALL SELECT indexdef "
-               "FROM pg_indexes WHERE schemaname = 'global_state' AND indexname !~ '^by_' ORDER BY 1")
+        self.assertEqual([warning["sql"] for warning in reported if "SET NOT NULL" in warning["sql"]],
+                         [f"ALTER TABLE global_state.{wide} ALTER region SET NOT NULL;"])
+        own = ("SELECT tgname FROM pg_trigger WHERE NOT tgisinternal AND tgname NOT IN ('tell', 'fill') "
+               "UNION ALL SELECT indexdef FROM pg_indexes WHERE schemaname = 'global_state' AND indexname !~ '^by_' "
+               "ORDER BY 1")
         self.assertEqual(self.sql(self.target, own), self.sql(self.source, own))
         self.node.start()
         self.buy(self.target, 2)
@@ -174,6 +187,37 @@ class Additions(unittest.TestCase):
         reported = self.command("restore", self.backup).stderr
         for text in ("drops all grants", "ADD one bigint GENERATED", "\nCREATE TRIGGER tell AFTER INSERT"):
             self.assertIn(text, reported)
+        self.node.start()
+        self.buy(self.target, 2)
+
+    def test_an_unknown_format_is_restored_as_a_whole(self):
+        """The archive claims a future format and the next pg_dump. A stand-in for pg_restore reads the original."""
+        self.begin("plain")
+        major = int(self.source.query("SHOW server_version_num")[0][0]) // 10000
+        if major not in (13, 14, 15, 17) or any(os.path.exists(f"{prefix}{major + 1}/bin/pg_restore")
+                                                for prefix in ("/usr/lib/postgresql/", "/usr/pgsql-")):
+            self.skipTest("the node would not choose the stand-in")
+        self.sql(self.source, SELF_CONTAINED)
+        self.back_up()
+        self.path = self.cluster.directory
+        original = (self.backup / "store.dump").rename(pathlib.Path(self.path, "original.dump"))
+        dump = bytearray(original.read_bytes())
+        if dump[6] == 14:
+            del dump[12:16]  # Later formats have one byte for the compression.
+        dump[6] = 99
+        writer = list(re.finditer(rb"\0\0\0(%d)\." % major, dump))[1]
+        dump[writer.start(1):writer.end(1)] = b"%d" % (major + 1)
+        (self.backup / "store.dump").write_bytes(dump)
+        reseal(self.backup)
+        program = pathlib.Path(self.path, "pg_restore")
+        program.write_text('#!/bin/bash\n'
+                           f'[ "$1" = --version ] && echo "pg_restore (PostgreSQL) {major + 1}.0" && exit\n'
+                           f'exec {self.source.bin}/pg_restore "${{@:1:$#-1}}" {original}\n')
+        program.chmod(0o755)
+        self.command("backup", "--check", self.backup)
+        self.lose_server()
+        self.command("restore", self.backup)
+        self.assertEqual(self.definitions(self.target), self.definitions(self.source))
         self.node.start()
         self.buy(self.target, 2)
 
