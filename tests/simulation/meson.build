@@ -191,6 +191,14 @@ test('simulation-failure-scenes', executable(
   include_directories: root_include,
 ), suite: 'simulation', timeout: 120)
 
+test('simulation-congestion-scenes', executable(
+  'test_congestion',
+  files('test_congestion.c'),
+  link_with: simulation,
+  dependencies: [core, script, test_batches, cmocka],
+  include_directories: root_include,
+), suite: 'simulation', timeout: 120)
+
 test('simulation-drain-scenes', executable(
   'test_drains',
   files('test_drains.c'),

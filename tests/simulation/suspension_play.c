@@ -167,6 +167,7 @@ const struct sim_play_request *sim_play_send(struct sim_world *world, uint32_t n
     write->actor = sim_copy_text(&command->arena, actor);
     command->request.write.stored_in = kind == SIM_PLAY_STORE ? 2 : 0;
     command->wait_ms = world->play->wait_ms;
+    command->deadline_mono_ms = world->play->deadline_ms != 0 ? world->now_ms + world->play->deadline_ms : 0;
     command->owner = request;
     sim_tell(world, node, "receives request %u, of kind %d, for %s", number, (int)kind, id);
     submit(world, node, command);

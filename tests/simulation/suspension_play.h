@@ -37,6 +37,7 @@ struct sim_play {
     struct sim_play_request requests[SIM_PLAY_MAX];
     uint32_t count;
     uint32_t wait_ms;                            /* how long a request may wait for other regions */
+    uint32_t deadline_ms;                        /* of each request, or 0 */
     uint64_t disk_lost_ms[SIM_SUSPENSION_NODES]; /* when each node last returned without its disk, or 0 */
 };
 

@@ -22,7 +22,8 @@ enum {
     RENEW_MS = 500,
     RETRY_MS = 200,   /* the interval of requests while there is no lease */
     SILENT_MS = 2500, /* pings leave once a second */
-    MARGIN_SHARE = 10
+    MARGIN_SHARE = 10,
+    BUSY_EVENTS = 64 /* fewer unconfirmed events are not the reason why the peers lag */
 };
 
 uint64_t gs_peer_lease_declared_ms(const struct gs_core *core, const gs_public_key *key) {
@@ -219,6 +220,13 @@ void gs_peer_lease_notice(struct gs_core *core, const gs_origin *by) {
     }
 }
 
+/* The backlog of an outage is no overload, so a peer's lag is unknown until it has granted a request promptly. */
+static void note_grant(const struct gs_core *core, struct gs_peer_state *peer, uint64_t asked_mono_ms) {
+    if (peer->granted_mono_ms != 0 || core->mono_ms - asked_mono_ms < SILENT_MS + 2 * peer->round_trip_ms) {
+        peer->granted_mono_ms = asked_mono_ms;
+    }
+}
+
 int gs_peer_lease_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_lease_word *word,
                           struct gs_update *update) {
     struct gs_peer_lease *lease = &core->closings->lease;
@@ -226,7 +234,7 @@ int gs_peer_lease_message(struct gs_core *core, struct gs_peer_state *peer, cons
         const bool is_valid = gs_origin_equal(&word->origin, &core->origins.self->origin) &&
                               word->until_mono_ms <= core->mono_ms + duration_ms(core);
         if (is_valid && word->until_mono_ms > duration_ms(core)) {
-            peer->granted_mono_ms = word->until_mono_ms - duration_ms(core);
+            note_grant(core, peer, word->until_mono_ms - duration_ms(core));
         }
         if (is_valid && word->until_mono_ms >= lease->granted.until_mono_ms) {
             lease->granted = *word;
@@ -247,20 +255,29 @@ int gs_peer_lease_message(struct gs_core *core, struct gs_peer_state *peer, cons
     return error != 0 ? error : grant(core, peer, update);
 }
 
-/* A peer's lag is the age of the last request that it has granted. A peer that cannot write does not count. */
+/* True if this region would be fenced without a lease, and has written enough to be the cause of its peers' lag. */
+static bool is_outrunning(const struct gs_core *core) {
+    const struct gs_peer_lease *lease = &core->closings->lease;
+    return lease->declared_ms > 0 && core->log.writer.first_seq > lease->granted.seq + BUSY_EVENTS;
+}
+
+/* A peer's lag is the age of the last request that it has granted. An outage on either side makes it unknown. */
 static void report_lags(struct gs_core *core) {
+    const bool has_asked =
+        core->mono_ms < core->closings->lease.ask_mono_ms + SILENT_MS && core->closings->failure.begun_mono_ms == 0;
     uint64_t least_ms = UINT64_MAX;
     uint64_t most_ms = 0;
-    for (uint32_t i = 0; gs_peer_lease_is_held(core) && i < gs_relay_peer_count(core); i++) {
-        const struct gs_peer_state *peer = gs_relay_peer_at(core, i);
-        if (peer->granted_mono_ms != 0 && peer->failure.cause == GS_FAILURE_NONE &&
-            gs_peer_lease_responds(core, &peer->key)) {
+    for (uint32_t i = 0; i < gs_relay_peer_count(core); i++) {
+        struct gs_peer_state *peer = gs_relay_peer_at(core, i);
+        if (!has_asked || peer->failure.cause != GS_FAILURE_NONE || !gs_peer_lease_responds(core, &peer->key)) {
+            peer->granted_mono_ms = 0;
+        } else if (peer->granted_mono_ms != 0 && gs_peer_lease_is_held(core)) {
             const uint64_t lag_ms = core->mono_ms - peer->granted_mono_ms;
             least_ms = lag_ms < least_ms ? lag_ms : least_ms;
             most_ms = lag_ms > most_ms ? lag_ms : most_ms;
         }
     }
-    gs_congestion_set_lags(core, most_ms > 0 ? least_ms : 0, most_ms);
+    gs_congestion_set_lags(core, most_ms > 0 && is_outrunning(core) ? least_ms : 0, most_ms);
 }
 
 int gs_peer_lease_tick(struct gs_core *core, struct gs_update *update) {

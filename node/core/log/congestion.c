@@ -14,6 +14,7 @@ enum {
     SLOW_BYTES_PER_MS = 2000,
     MEMORY_MIN_MS = 1000, /* an idle store's measurements expire after twice their duration, within these bounds */
     MEMORY_MAX_MS = 10000,
+    IDLE_MS = 250,
     PEER_LAG_MS = 3500, /* among equal regions, a lease request is granted within about 2.5 s */
     LEASE_LAG_MS = 6000,
     PAUSE_MS = 1000, /* at the start of each period of the wall clock, so that all regions pause together */
@@ -133,6 +134,12 @@ uint64_t gs_congestion_commit_ms(const struct gs_core *core) {
     const uint64_t *took_ms = core->log.congestion.took_ms;
     const uint64_t each_ms = larger(is_measured(core) ? smaller(took_ms[0], took_ms[1]) : 0, flight_ms(core));
     return each_ms + larger(each_ms / 2, core->log.in_flight ? each_ms - flight_ms(core) : 0);
+}
+
+bool gs_congestion_is_idle(const struct gs_core *core) {
+    const struct gs_groups *log = &core->log;
+    return !log->in_flight && log->writer.count == 0 &&
+           core->mono_ms - log->sealed_mono_ms >= log->congestion.took_ms[0] + IDLE_MS;
 }
 
 uint64_t gs_congestion_backlog_ms(const struct gs_core *core) {

@@ -18,7 +18,8 @@ struct gs_core;
 
 /* Records that the commit in flight has been stored. Call it before that group is closed. */
 void gs_congestion_note_commit(struct gs_core *core);
-/* Records how far the working peers lag behind this region's log. Both are 0 unless this region holds a lease. */
+/* Records how far the working peers lag behind this region's log. Both are 0 unless this region holds a lease, and
+ * `least_ms` is also 0 unless fewer writes would help to keep that lease. */
 void gs_congestion_set_lags(struct gs_core *core, uint64_t least_ms, uint64_t most_ms);
 
 /* True if the write must wait in the backlog. That is retried after each commit, and after gs_congestion_resumes. */
@@ -29,6 +30,8 @@ uint64_t gs_congestion_deadline(const struct gs_core *core);
 
 /* Returns the expected time until a write that is applied now is stored. */
 uint64_t gs_congestion_commit_ms(const struct gs_core *core);
+/* True if the store has had nothing to do for a moment. Only another write can then show whether it is still slow. */
+bool gs_congestion_is_idle(const struct gs_core *core);
 /* Returns the expected time that a new write waits in the backlog. It is UINT32_MAX while this region is about to lose
  * its lease, because all other regions lag behind its writes. */
 uint64_t gs_congestion_backlog_ms(const struct gs_core *core);

@@ -13,7 +13,7 @@ static uint64_t latest_start_ms(const struct gs_core *core, const struct gs_comm
         (is_write && command->progress.write.in_parts)) {
         return UINT64_MAX;
     }
-    const uint64_t needed_ms = is_write ? gs_congestion_commit_ms(core) : 0;
+    const uint64_t needed_ms = is_write && !gs_congestion_is_idle(core) ? gs_congestion_commit_ms(core) : 0;
     return command->deadline_mono_ms > needed_ms ? command->deadline_mono_ms - needed_ms : 0;
 }
 
