@@ -46,7 +46,7 @@ groups:
             regions' clocks
           runbook: "runbook.md#a-clock-is-wrong"
       - alert: GlobalStateOverload
-        expr: rate(gs_core_calls_refused_total[5m]) > 1
+        expr: rate(gs_core_calls_refused_total[5m]) > 1 or rate(gs_requests_shed_total[5m]) > 1
         for: 5m
         labels: {severity: critical}
         annotations:

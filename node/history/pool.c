@@ -152,11 +152,9 @@ static int take(struct gs_history_pool *pool, const struct timespec *deadline, s
         now_ms = gs_mono_ms();
     }
     gs_queue_delay_note(GS_QUEUE_HISTORY, begun_ms, now_ms);
-    if (!pool->attached) {
-        error = GS_ESTORE;
-    } else if (error != 0) {
+    if (pool->attached && error != 0) {
         error = GS_EOVERLOADED;
-    } else if (!gs_breaker_try(&pool->breaker, now_ms)) {
+    } else if (!pool->attached || !gs_breaker_try(&pool->breaker, now_ms)) {
         error = GS_ESTORE;
     } else {
         *ret_reader = pool->lent[pool->lent_count++] = pool->idle[--pool->idle_count];
@@ -228,9 +226,9 @@ static int settle(struct gs_history_pool *pool, struct gs_history_reader *reader
     }
 }
 
-static int borrow(struct gs_history_pool *pool, bool settles, struct gs_history_reader **ret_reader) {
+static int borrow(struct gs_history_pool *pool, bool settles, uint32_t wait_ms, struct gs_history_reader **ret_reader) {
     struct gs_history_reader *reader = NULL;
-    struct timespec deadline = gs_mono_after(GS_HISTORY_WAIT_MS);
+    struct timespec deadline = gs_mono_after(wait_ms);
     int error = take(pool, &deadline, &reader);
     if (error != 0) {
         return error;
@@ -246,11 +244,17 @@ static int borrow(struct gs_history_pool *pool, bool settles, struct gs_history_
 }
 
 int gs_history_borrow(struct gs_history_pool *pool, struct gs_history_reader **ret_reader) {
-    return borrow(pool, true, ret_reader);
+    return borrow(pool, true, GS_HISTORY_WAIT_MS, ret_reader);
+}
+
+int gs_history_borrow_until(struct gs_history_pool *pool, uint64_t until_ms, struct gs_history_reader **ret_reader) {
+    const uint64_t now_ms = gs_mono_ms();
+    const uint64_t left_ms = until_ms == 0 ? GS_HISTORY_WAIT_MS : until_ms > now_ms ? until_ms - now_ms : 0;
+    return borrow(pool, true, left_ms < GS_HISTORY_WAIT_MS ? (uint32_t)left_ms : GS_HISTORY_WAIT_MS, ret_reader);
 }
 
 int gs_history_borrow_early(struct gs_history_pool *pool, struct gs_history_reader **ret_reader) {
-    return borrow(pool, false, ret_reader);
+    return borrow(pool, false, GS_HISTORY_WAIT_MS, ret_reader);
 }
 
 void gs_history_return(struct gs_history_pool *pool, struct gs_history_reader *reader) {
@@ -305,7 +309,7 @@ void gs_history_end_job(struct gs_history_pool *pool) {
 
 int gs_history_borrow_for_job(struct gs_history_pool *pool, bool settles, struct gs_history_reader **ret_reader) {
     begin_job(pool);
-    const int error = borrow(pool, settles, ret_reader);
+    const int error = borrow(pool, settles, GS_HISTORY_WAIT_MS, ret_reader);
     if (error != 0) {
         gs_history_end_job(pool);
     }

@@ -42,7 +42,9 @@ void gs_history_pool_detach(struct gs_history_pool *pool);
 /* Lends a reader. GS_EOVERLOADED (none became free, or the index did not catch up), GS_ESTORE (there is no store, or
  * it is away), GS_EIO, GS_ECORRUPT, GS_ENOMEM. */
 int gs_history_borrow(struct gs_history_pool *pool, struct gs_history_reader **ret_reader);
-/* The same without waiting for the index: `extent` says how far that is. */
+/* The same, but it waits at most until the monotonic time `until_ms`, unless that is 0. */
+int gs_history_borrow_until(struct gs_history_pool *pool, uint64_t until_ms, struct gs_history_reader **ret_reader);
+/* gs_history_borrow without waiting for the index: `extent` says how far that is. */
 int gs_history_borrow_early(struct gs_history_pool *pool, struct gs_history_reader **ret_reader);
 void gs_history_return(struct gs_history_pool *pool, struct gs_history_reader *reader);
 

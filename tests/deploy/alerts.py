@@ -157,6 +157,12 @@ FURTHER_CASES += [
     ("GlobalStateSuspended", [gauge("gs_suspension", 0, 1, ',peer="ap",heir="us",state="voting"')], False),
 ]
 
+# Requests that are rejected for their deadline are an overload too, unless they are rare.
+FURTHER_CASES += [
+    ("GlobalStateOverload", [counter("gs_core_calls_refused_total", 0), counter("gs_requests_shed_total", 120)], True),
+    ("GlobalStateOverload", [counter("gs_core_calls_refused_total", 0), counter("gs_requests_shed_total", 30)], False),
+]
+
 # Two shards of one region: the healthy shard must not hide the other one's condition.
 ZERO, ONE = ',shard="0"', ',shard="1"'
 FURTHER_CASES += [

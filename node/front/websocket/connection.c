@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/front/liveness.h"
+#include "node/front/websocket/backlog.h"
 #include "node/front/websocket/handshake.h"
 
 #include <errno.h>
@@ -48,6 +49,8 @@ struct gs_websocket {
     } input;
     struct gs_frame_decoder decoder;
     struct gs_buffer unread;
+    bool has_more_input; /* the last read has filled the buffer */
+    struct gs_socket_backlog backlog;
 
     bool is_broken;           /* output is discarded, but the bytes that have arrived can still be read */
     struct gs_buffer control; /* pings and pongs for the next write */
@@ -232,7 +235,9 @@ static void decode(struct gs_websocket *connection, struct gs_slice bytes) {
         if (must_pause(connection)) {
             pause_input(connection, bytes);
         } else {
+            const size_t length = bytes.length;
             const struct gs_frame_event event = gs_frame_decode(&connection->all->codec, &connection->decoder, &bytes);
+            connection->backlog.input -= (int64_t)(length - bytes.length);
             handle_event(connection, &event);
             has_more = event.kind != GS_FRAME_NEEDS_INPUT;
             if (has_more) {
@@ -249,6 +254,7 @@ static bool is_reading(const struct gs_websocket *connection) {
 static void receive(struct gs_websocket *connection) {
     struct gs_websockets *all = connection->all;
     const ssize_t length = recv(connection->socket, all->received, sizeof all->received, 0);
+    connection->has_more_input = length == (ssize_t)sizeof all->received;
     if (length > 0) {
         connection->active_ms = uv_now(&all->loop);
         gs_session_note_input(connection->session, (size_t)length);
@@ -333,6 +339,7 @@ static void send_frames(struct gs_websocket *connection) {
     }
     while (out->length < WRITE_BYTES && (found = gs_session_next(connection->session, &message)) == 1) {
         gs_frame_encode(codec, connection->decoder.binary ? GS_OPCODE_BINARY : GS_OPCODE_TEXT, message, out);
+        connection->backlog.output -= (int64_t)message.length;
     }
     if (found < 0) {
         out->failed = found;
@@ -350,6 +357,22 @@ static void send_frames(struct gs_websocket *connection) {
 static bool kernel_has_unsent(const struct gs_websocket *connection) {
     int bytes = 0;
     return ioctl(connection->socket, SIOCOUTQNSD, &bytes) == 0 && bytes > 0;
+}
+
+/* Call after the connection has been served. */
+static void measure_backlog(struct gs_websocket *connection) {
+    struct gs_socket_backlog *backlog = &connection->backlog;
+    const size_t output = gs_session_response_bytes(connection->session);
+    backlog->output = output > 0 ? backlog->output : 0; /* the queue's size includes its own headers */
+    if (connection->close_code == 0 && !connection->is_broken &&
+        gs_socket_backlog_report(backlog, &connection->all->loop)) {
+        int bytes = 0;
+        if (connection->has_more_input || connection->input == INPUT_PAUSED) {
+            (void)ioctl(connection->socket, SIOCINQ, &bytes); /* after a failure, the sample is only smaller */
+        }
+        gs_socket_backlog_sample(backlog, &connection->all->loop, connection->unread.length + (size_t)bytes, output);
+    }
+    backlog->awaits_client = connection->unsent.length > 0 || gs_session_is_throttled(connection->session);
 }
 
 /* Takes a ready connection. Returns true if it has passed input to the session. */
@@ -376,6 +399,7 @@ static bool serve(struct gs_websocket *connection) {
     if (has_resumed && connection->is_broken) {
         gs_websocket_wake(connection);
     }
+    measure_backlog(connection);
     update_poll(connection);
     return has_resumed;
 }

@@ -164,6 +164,7 @@ static bool open_loop(struct gs_stream_server *server) {
         (void)uv_loop_close(loop);
         return false;
     }
+    (void)uv_loop_configure(loop, UV_METRICS_IDLE_TIME); /* always 0 */
     gs_queue_probe_open(&server->probe, GS_QUEUE_WEBSOCKET, loop);
     uv_prepare_init(loop, &server->work);
     server->wake.poll.data = server->work.data = server;

@@ -2,6 +2,7 @@
 
 #include "node/base/assertion.h"
 #include "node/history/finding.h"
+#include "node/service/request/deadline.h"
 #include "node/service/request/view.h"
 
 static int read_store(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -34,7 +35,10 @@ int gs_look_open(struct gs_request *request, struct gs_look *look, struct gs_fau
     if (look->pool == NULL) {
         return gs_fault_set(fault, GS_EUNSUPPORTED);
     }
-    int error = gs_history_borrow(look->pool, &look->past.reader);
+    const int error = gs_history_borrow_until(look->pool, gs_deadline_ms(request), &look->past.reader);
+    if (error == GS_EOVERLOADED) {
+        (void)gs_deadline_check(request); /* marks a missed deadline as load */
+    }
     return error != 0 ? gs_fault_set(fault, error) : 0;
 }
 

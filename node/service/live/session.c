@@ -334,8 +334,15 @@ int gs_session_receive(struct gs_session *session, struct gs_slice message) {
 }
 
 bool gs_session_is_full(const struct gs_session *session) {
-    return gs_pipeline_is_full(session->pipeline) ||
-           gs_player_socket_is_flooded(&session->socket, session->sessions->service->player_rate) ||
+    return gs_pipeline_is_full(session->pipeline) || gs_session_is_throttled(session);
+}
+
+size_t gs_session_response_bytes(const struct gs_session *session) {
+    return gs_pipeline_response_bytes(session->pipeline);
+}
+
+bool gs_session_is_throttled(const struct gs_session *session) {
+    return gs_player_socket_is_flooded(&session->socket, session->sessions->service->player_rate) ||
            (session->listener != NULL && gs_listener_is_full(session->listener));
 }
 

@@ -88,6 +88,10 @@ int gs_session_receive(struct gs_session *session, struct gs_slice message);
 /* Returns true if reading from the connection must pause (backpressure). Check again after each `wake` callback, after
  * sending messages, and once a second. */
 bool gs_session_is_full(const struct gs_session *session);
+/* True if the session is full because its client has sent too many messages. */
+bool gs_session_is_throttled(const struct gs_session *session);
+/* Returns the size of the queue of responses that the front has not taken yet. */
+size_t gs_session_response_bytes(const struct gs_session *session);
 /* Returns true if every request has received its response. */
 bool gs_session_is_idle(const struct gs_session *session);
 

@@ -639,6 +639,10 @@ bool gs_pipeline_is_idle(const struct gs_pipeline *pipeline) {
     return pipeline->count == 0 && gs_outbox_size(&pipeline->outbox) == 0;
 }
 
+size_t gs_pipeline_response_bytes(const struct gs_pipeline *pipeline) {
+    return gs_outbox_size(&pipeline->outbox);
+}
+
 void gs_pipeline_send(struct gs_pipeline *pipeline, const struct gs_buffer *json) {
     if (json->failed != 0) {
         pipeline->outbox.bytes.failed = json->failed;

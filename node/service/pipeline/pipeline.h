@@ -86,6 +86,8 @@ void gs_pipeline_visit_queues(const struct gs_pipeline *pipeline,
 bool gs_pipeline_is_full(const struct gs_pipeline *pipeline);
 /* Returns true if no request is in progress and no message is queued. */
 bool gs_pipeline_is_idle(const struct gs_pipeline *pipeline);
+/* Returns the size of the queue of unsent messages. */
+size_t gs_pipeline_response_bytes(const struct gs_pipeline *pipeline);
 
 /* Queues a message that is not a response. It is given as JSON. */
 void gs_pipeline_send(struct gs_pipeline *pipeline, const struct gs_buffer *json);

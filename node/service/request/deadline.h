@@ -1,7 +1,8 @@
 /* A request's deadline (`Prefer: deadline=MS`), and rejections because of load.
  *
  * The deadline is checked before a request's handler runs. Reads, and writes until they are applied, also keep it while
- * they wait. Other requests may have effects in several steps, so they finish once they have begun. */
+ * they wait, but the time of their own disk steps does not count. Other requests may have effects in several steps, so
+ * they finish once they have begun. So do long polls. */
 #ifndef GS_NODE_SERVICE_REQUEST_DEADLINE_H
 #define GS_NODE_SERVICE_REQUEST_DEADLINE_H
 

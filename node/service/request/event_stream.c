@@ -32,6 +32,7 @@ int gs_follower_enter(struct gs_request *request, struct gs_fault *fault) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
     *slot = waits;
+    request->deadline_ms = 0;
     return 0;
 }
 

@@ -91,7 +91,6 @@ int gs_await_command(struct gs_request *request, struct gs_command *command, gs_
         command->waits_max = gs_players_share(request->service->long_waits.max);
         command->player = request->principal->player_sub;
     }
-    command->deadline_mono_ms = gs_deadline_ms(request);
     request->steps.command = command;
     gs_step_push(request, next);
     if (request->budget.account != NULL) {
@@ -256,14 +255,26 @@ static int run_next(struct gs_request *request) {
     return result;
 }
 
+static bool is_recall_next(const struct gs_request *request) {
+    return request->steps.scheduled[request->steps.count - 1].step == recall_keys;
+}
+
+/* A step's own work, such as the plan of a large rollback, postpones the deadline. No attempt would succeed otherwise.
+ */
+static int run_blocking(struct gs_request *request) {
+    const uint64_t begun_ms = request->deadline_ms != 0 && !is_recall_next(request) ? gs_mono_ms() : 0;
+    const int result = run_next(request);
+    request->deadline_ms += begun_ms != 0 && request->deadline_ms != 0 ? gs_mono_ms() - begun_ms : 0;
+    return result;
+}
+
 static void run_on_pool(void *context) {
     struct gs_request *request = context;
     struct gs_account *account = request->budget.account;
     const uint64_t begun_us = account != NULL ? gs_busy_us() : 0;
     /* The step that follows the recall of keys relies on a command that has run, and the core checks that one. */
-    const bool may_skip = request->steps.scheduled[request->steps.count - 1].step != recall_keys;
-    const int error = may_skip ? gs_deadline_check(request) : 0;
-    request->steps.disk_result = error != 0 ? error : run_next(request);
+    const int error = is_recall_next(request) ? 0 : gs_deadline_check(request);
+    request->steps.disk_result = error != 0 ? error : run_blocking(request);
     if (account != NULL) {
         gs_account_charge_time(account, gs_busy_us() - begun_us);
     }
@@ -293,6 +304,7 @@ static int begin_wait(struct gs_request *request) {
     steps->requested = GS_AWAIT_NONE;
     switch (steps->waiting) {
     case GS_AWAIT_COMMAND:
+        steps->command->deadline_mono_ms = gs_deadline_ms(request);
         steps->pending =
             (struct gs_pending_command){.done = steps->completion.wake, .context = steps->completion.context};
         steps->pending.awaits_copies = on_awaiting_copies;
@@ -345,7 +357,7 @@ int gs_steps_run(struct gs_request *request, int result) {
             clean_up(request);
             return result;
         }
-        result = run_next(request);
+        result = request->caller->may_block ? run_blocking(request) : run_next(request);
     }
 }
 

@@ -6,7 +6,9 @@ import itertools
 import os
 import signal
 import sys
+import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor, as_completed
 from typing import Any
 
 from support import suspensions
@@ -84,6 +86,80 @@ class Deadlines(unittest.TestCase):
             cluster.network.heal()
             cluster.wait_converged()
             self.assertEqual((us.state("player/a"), us.state("t/b")), ({"n": 1}, {}))
+
+    def test_long_polls_outlast_their_deadline(self) -> None:
+        """A library sends such a deadline if the call's timeout is much shorter than its wait."""
+        with Cluster(PROGRAM, [EU]) as cluster, WebSocket(cluster[EU].stream_port, token()) as socket:
+            node = cluster[EU]
+            prefer = {"Prefer": "deadline=1000"}
+            node.write("t/a", increment("/n"))
+            self.assertEqual(node.call("PUT", "/subscriptions/s", {"from": "now"}).status, 201)
+            feed = ("GET", "/events?since=now&wait=1200", None, prefer)
+            take = ("POST", "/subscriptions/s/take", {"waitMs": 1200}, prefer)
+            with ThreadPoolExecutor() as threads:
+                answers = [threads.submit(node.call, *request) for request in (feed, take)]
+                results = [(response["status"], response["body"]) for response in socket.pipeline(take)]
+                results += [(answer.result().status, answer.result().json) for answer in answers]
+            self.assertEqual([(status, body.get("events")) for status, body in results], [(200, [])] * 3)
+
+            node.write("t/a", increment("/n"))
+            done = ("POST", "/subscriptions/s/done", {"lease": node.call(*take).json["lease"]})
+            self.assert_load(node.call(*done, {"Prefer": "deadline=0"}).json)
+            self.assertLess(node.call(*done, {"Prefer": "deadline=4000"}).status, 300)
+            self.assertEqual(node.call("GET", "/timers", None, {"Prefer": "deadline=4000"}).status, 200)
+
+    def test_a_rollback_whose_plan_takes_longer_than_its_deadline_is_applied(self) -> None:
+        """Every retry would otherwise be rejected too."""
+        with (Postgres() as database, Cluster(PROGRAM, [EU], DATABASE_URL=database.url()) as cluster,
+              ThreadPoolExecutor() as threads):
+            node = cluster[EU]
+            body = {"events": [node.call("POST", "/events", event("t/a", increment("/n"))).json["eventId"]]}
+            self.assertEqual(node.call("GET", "/events/t/a").status, 200)
+            with database.transaction("LOCK TABLE event_store"):
+                answer = threads.submit(node.call, "POST", "/rollback", body, {"Prefer": "deadline=1500"})
+                time.sleep(2)
+                self.assertFalse(answer.done())
+            self.assertLess(answer.result().status, 300, answer.result())
+
+    def test_the_queues_of_a_blocked_store_are_measured(self) -> None:
+        """The reads need more than the 4 readers and the 32 disk threads."""
+        with (Postgres() as database, Cluster(PROGRAM, [EU], DATABASE_URL=database.url()) as cluster,
+              WebSocket(cluster[EU].stream_port, token()) as socket):
+            node = cluster[EU]
+
+            def wait_queued(*queues: str) -> None:
+                for queue in queues:
+                    wait_for(queue, lambda: node.metric(f'gs_queue_wait_seconds{{queue="{queue}"}}') > 0.3)
+
+            node.write("t/a", increment("/n"))
+            read = ("GET", "/events/t/a", None, {"Prefer": "deadline=1000"})
+            self.assertEqual(node.call(*read[:2]).status, 200)
+            with ThreadPoolExecutor(8) as threads, database.transaction("LOCK TABLE event_store"):
+                answers = [threads.submit(node.call, *read) for _ in range(8)]
+                self.assert_load(next(as_completed(answers)).result().json)  # while all readers are still blocked
+                wait_queued("history")
+                self.assertGreater(node.metric("gs_queue_delay_seconds"), 0.3)
+
+            paths = [f"/state/t/{number}" for number in range(40)]
+            socket.pipeline(*[("PATCH", path, ADD) for path in paths * 2])
+            with database.transaction("LOCK TABLE event_store"):
+                socket.send_requests(*[("GET", path + "?atVersion=1") for path in paths])
+                time.sleep(1)
+            wait_queued("disk")
+            self.assertLessEqual({socket.response()["status"] for _ in range(40)}, {200, 503})
+
+            with database.transaction("LOCK TABLE delta_log"):
+                socket.send_requests(("PATCH", "/state/t/a", ADD))
+                wait_queued("store", "core")
+            self.assertEqual(socket.response()["status"], 200)
+
+            with database.transaction("LOCK TABLE audit_log"):
+                waiting = "SELECT 1 FROM pg_locks WHERE relation = 'global_state.audit_log'::regclass AND NOT granted"
+                node.write("t/b", increment("/n"))
+                wait_for("the audit log's write", lambda: database.query(waiting))
+                node.write("t/c", increment("/n"))
+                time.sleep(1)
+            wait_queued("audit")
 
     def test_no_kind_of_write_is_both_rejected_and_applied(self) -> None:
         """The deadlines end at all stages of a write. Most writes move a home, and each is repeated with its key."""

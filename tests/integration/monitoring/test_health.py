@@ -5,6 +5,7 @@ usage: test_health.py GLOBALSTATE
 import json
 import os
 import shutil
+import selectors
 import signal
 import sys
 import time
@@ -67,6 +68,33 @@ class Health(unittest.TestCase):
             self.assertNotRegex(self.get(node, "/metrics").body, rb"gs_queue_delay_seconds [0.]+\n")
             self.assertEqual(self.get(node).json["status"], "ok")
             wait_for("the end of the notice", lambda: "notices" not in self.get(node).json)
+
+    def test_cached_reads_that_wait_in_their_sockets_are_a_notice(self):
+        """The sockets are always full, but each round of the front's loop is short."""
+        reads = WebSocket.frame(1, b'{"request":{"id":1,"method":"GET","path":"/state/t/a"}}') * 2000
+        with Cluster(PROGRAM, [EU]) as cluster, selectors.DefaultSelector() as selector:
+            node = cluster[EU]
+            self.assertEqual(node.call("PUT", "/state/t/a", {"n": 1}).status, 201)
+            unsent = {WebSocket(node.stream_port, token()).socket: b"" for _ in range(50)}
+            for each in unsent:
+                self.addCleanup(each.close)
+                each.setblocking(False)
+                selector.register(each, selectors.EVENT_READ | selectors.EVENT_WRITE)
+
+            def notices_after_reads():
+                end = time.monotonic() + 0.5
+                while time.monotonic() < end:
+                    for key, events in selector.select(0.1):
+                        if events & selectors.EVENT_READ:
+                            key.fileobj.recv(1 << 18)
+                        if events & selectors.EVENT_WRITE:
+                            rest = unsent[key.fileobj] or reads
+                            unsent[key.fileobj] = rest[key.fileobj.send(rest):]
+                return self.get(node).json.get("notices")
+
+            notices = wait_for("the notice", notices_after_reads, 60, 0)
+            self.assertEqual([one["code"] for one in notices], ["overloaded"])
+            self.assertGreater(node.metric('gs_queue_wait_seconds{queue="websocket"}'), 0.1)
 
     def test_a_peer_that_is_lost_and_comes_back(self):
         with Cluster(PROGRAM) as cluster:
