@@ -3,7 +3,7 @@
 #include "node/history/locate.h"
 #include "node/store/log/rewrite.h"
 
-#include <time.h>
+#include <stdlib.h>
 
 enum {
     ENTRIES_AT_ONCE = 256,
@@ -113,10 +113,10 @@ static int find_index_start(struct step *step, uint64_t *ret_position) {
 /* The calendar month in which a record begins, or -1 if the record cannot be read. */
 static int month_of(struct step *step, uint64_t position) {
     struct gs_located found = {0};
-    struct tm utc;
+    char text[25]; /* such as "2026-01-31T12:00:00.123Z" */
     const int error = gs_locate_record(step->reader, position, &found);
-    const time_t seconds = (time_t)(gs_hlc_ms(found.head.clock_first) / 1000);
-    return error == 0 && gmtime_r(&seconds, &utc) != NULL ? utc.tm_year * 12 + utc.tm_mon : -1;
+    gs_hlc_format(found.head.clock_first, text);
+    return error == 0 ? (int)(strtol(text, NULL, 10) * 12 + strtol(text + 5, NULL, 10) - 1) : -1;
 }
 
 /* Whether the index has the first record of every month that begins between `first` and `last`. A dropped month lacks
