@@ -267,6 +267,7 @@ core_lib = static_library(
     'volatile/spread.c',
     'volatile/write.c',
     'waits/confirmations.c',
+    'waits/copies.c',
     'waits/deadlines.c',
     'waits/delays.c',
     'waits/elsewhere.c',

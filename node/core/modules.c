@@ -58,6 +58,7 @@
 #include "node/core/turns/turns.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/waits/confirmations.h"
+#include "node/core/waits/copies.h"
 #include "node/core/waits/deadlines.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/spend.h"
@@ -126,6 +127,7 @@ static const struct module modules[] = {
     {.tick = gs_ack_tick, .deadline = gs_ack_deadline},
     {.deadline = gs_waits_deadline},
     {.deadline = gs_confirmations_deadline, .close = gs_confirmations_close},
+    {.close = gs_copies_close},
     {.close = gs_calls_close},
     {.deadline = gs_sharing_deadline, .close = gs_groups_close},
     {.deadline = gs_keep_deadline, .close = gs_keep_close},

@@ -271,7 +271,8 @@ class Recipes(Draws):
 
     def make_worker(self) -> Steps:
         if self.session.queue is None or self.rng.random() < 0.2:
-            yield self.step("subscribe")
+            waits = self.release >= (0, 8) and self.count % 3 == 0
+            yield self.step("subscribe", **({"storedIn": 2} if waits else {}))
         if self.rng.random() < 0.15:
             yield self.step("park", on=self.key)
             yield {"do": "take", "limit": 100, "outcome": "done"}

@@ -13,8 +13,9 @@ SETTINGS = {"ackSeconds": 1, "retries": 100}
 
 
 class Queue:
-    def __init__(self, session: Session, region: str) -> None:
+    def __init__(self, session: Session, region: str, stored_in: int) -> None:
         self.session, self.world, self.region = session, session.world, region
+        self.stored_in = stored_in
         self.path = "/subscriptions/" + session.name("work")
         self.regions: set[str] = set()  # that have the subscription
         self.earlier = self.world.known[region]
@@ -24,6 +25,7 @@ class Queue:
 
     def open_in(self, region: str) -> None:
         body = {"types": [self.session.name(kind) for kind in DURABLE_TYPES], **SETTINGS}
+        body.update({"storedIn": self.stored_in} if self.stored_in > 1 else {})
         expect_status("subscription", self.session.regions.call(region, "PUT", self.path, body), 200, 201)
         self.regions.add(region)
         self.region = region
@@ -40,6 +42,10 @@ class Queue:
     def concerns(self, event: Event) -> bool:
         return self.world.delivers(event) and any(
             key.startswith(DURABLE_TYPES) and not self.world.schema(key).ttl for key in event.changes)
+
+    def is_held(self, event: Event) -> bool:
+        known = self.world.known
+        return sum(event in known[region] for region in known) < min(self.stored_in, len(known))
 
     def take(self, limit: int, outcome: str) -> None:
         """`outcome` is done, fail (the worker reports that all events failed), or die (it never answers)."""
@@ -65,6 +71,8 @@ class Queue:
     def check_delivery(self, event: Event, before_in_answer: list[Event], received: float) -> None:
         if event in self.done or event in self.earlier or event in before_in_answer or not self.concerns(event):
             raise Difference("worker: an event that is done or not subscribed", repr(event))
+        if self.is_held(event):
+            raise Difference("worker: an event that too few regions have stored", repr(event))
         if received < self.leased_until.get(event, 0):
             raise Difference("worker: an event that another worker holds", repr(event))
         for other in self.pending():
@@ -82,6 +90,9 @@ class Queue:
             self.done.update(events)
 
     def take_all(self) -> None:
+        if self.stored_in > 1 and not self.world.is_linked:  # A held event also delays the later ones.
+            self.take(100, "done")
+            return
         self.session.eventually(lambda: Difference("worker: an event never comes", str(self.pending())),
                                 lambda: self.take(100, "done") or not self.pending())
 
@@ -98,7 +109,7 @@ def subscribe(session: Session, step: Step) -> None:
         raise Skip("the regions are separated, or the service cannot move there")
     if session.queue and step["in"] in session.queue.regions:
         raise Skip("the service has been there")
-    session.queue = session.queue or Queue(session, step["in"])
+    session.queue = session.queue or Queue(session, step["in"], step.get("storedIn", 1))
     session.queue.open_in(step["in"])
 
 

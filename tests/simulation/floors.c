@@ -76,6 +76,7 @@ const struct sim_floor sim_floors[SIM_CHECKS] = {
     [SIM_CHECK_MERGED] = {"merged", .percent = {[KIND_SUSPENSIONS] = 20}},
     [SIM_CHECK_LISTED] = {"listed", .percent = {[KIND_SUSPENSIONS] = 20}},
     [SIM_CHECK_FIRED_ONCE] = {"fired-once", .percent = {[KIND_SUSPENSIONS] = 60}},
+    [SIM_CHECK_PAID_ONCE] = {"paid-once", .percent = {[KIND_SUSPENSIONS] = 60}},
     [SIM_CHECK_FAILOVER] = {"failover", .percent = {[KIND_SUSPENSIONS] = 25}},
     [SIM_CHECK_RETURNED] = {"returned", .percent = {[KIND_SUSPENSIONS] = 60}},
 };

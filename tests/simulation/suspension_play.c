@@ -102,6 +102,9 @@ void sim_play_close(struct sim_world *world) {
     for (uint32_t i = 0; world->play != NULL && i < world->play->count; i++) {
         gs_command_free(world->play->requests[i].command);
     }
+    for (uint32_t i = 0; world->play != NULL && i < SIM_SUSPENSION_NODES; i++) {
+        gs_vector_close(&world->play->delivered[i]);
+    }
     free(world->play);
     world->play = NULL;
 }

@@ -36,9 +36,10 @@ struct sim_play_request {
 struct sim_play {
     struct sim_play_request requests[SIM_PLAY_MAX];
     uint32_t count;
-    uint32_t wait_ms;                            /* how long a request may wait for other regions */
-    uint32_t deadline_ms;                        /* of each request, or 0 */
-    uint64_t disk_lost_ms[SIM_SUSPENSION_NODES]; /* when each node last returned without its disk, or 0 */
+    uint32_t wait_ms;                                 /* how long a request may wait for other regions */
+    uint32_t deadline_ms;                             /* of each request, or 0 */
+    uint64_t disk_lost_ms[SIM_SUSPENSION_NODES];      /* when each node last returned without its disk, or 0 */
+    struct gs_vector delivered[SIM_SUSPENSION_NODES]; /* owned; what each node's worker has received (workers.h) */
 };
 
 /* Defines the types and the action at node 0, and waits until all regions have confirmed them. */

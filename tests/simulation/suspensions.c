@@ -13,6 +13,7 @@
 #include "tests/simulation/standbys.h"
 #include "tests/simulation/suspension_checks.h"
 #include "tests/simulation/suspension_play.h"
+#include "tests/simulation/workers.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -160,6 +161,7 @@ void sim_suspensions_pass(struct sim_world *world, uint64_t ms) {
             act(world);
         }
         sim_run(world, step_ms);
+        sim_workers_take(world);
     }
 }
 
@@ -571,6 +573,9 @@ void sim_suspensions_finish(struct sim_world *world) {
     if (!world->failed) {
         sim_judged(world, SIM_CHECK_RETURNED);
         sim_check_suspensions(world);
+    }
+    if (!world->failed) {
+        sim_workers_check(world);
     }
 }
 

@@ -84,6 +84,16 @@ int gs_stable_shown(const struct gs_core *core, const struct gs_origin_state *or
     return error == 0 && own != NULL ? gs_vector_set(ret_vector, own) : error;
 }
 
+int gs_stable_shown_by(const struct gs_core *core, const gs_public_key *key, struct gs_vector *ret_vector) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
+        if (origin->is_latest && memcmp(&origin->key, key, sizeof *key) == 0) {
+            return gs_stable_shown(core, origin, ret_vector);
+        }
+    }
+    return 0;
+}
+
 int gs_stable_everywhere(const struct gs_core *core, struct gs_vector *ret_vector, bool *ret_known) {
     int error = gs_stable_vector(core, ret_vector);
     bool known = true;

@@ -22,6 +22,7 @@ enum gs_form {
     GS_FORM_OLDEST_PEER = 33,      /* the level of the previous release */
     GS_FORM_MAJORITIES = 34,       /* a majority agrees on the first membership: node/core/peers/joining.h */
     GS_FORM_ONE_KEY_FORM = 34,     /* the member `oneKeyForm` of an action */
+    GS_FORM_STORED_IN = 34,        /* the setting `storedIn` of a subscription */
     GS_FORM_SUPERSEDED_VOTES = 34, /* they lead to no suspension: node/core/closing/earlier_votes.h */
     GS_FORM_NEWEST = 34
 };

@@ -10,6 +10,7 @@
 #include "node/core/peers/paths.h"
 #include "node/core/peers/private.h"
 #include "node/core/replica.h"
+#include "node/core/waits/copies.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -63,6 +64,7 @@ static void remove_admitted(struct gs_core *core, gs_peer id) {
     struct gs_peer_state *peer = gs_peer_find(core, id);
     if (peer != NULL) {
         gs_volatile_peer_down(core, peer);
+        gs_copies_keep(core, peer);
         gs_vector_close(&peer->known);
         gs_vector_close(&peer->told);
         gs_vector_close(&peer->base_told);

@@ -15,11 +15,14 @@
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/judging.h"
 #include "node/core/show/report.h"
 #include "node/core/show/show.h"
 #include "node/core/state/expiry_acks.h"
+#include "node/core/waits/copies.h"
+#include "node/core/waits/waits.h"
 
 #include <string.h>
 
@@ -141,6 +144,24 @@ static int add_stability(const struct gs_core *core, struct gs_origin_name *name
     return error;
 }
 
+static int add_copies(const struct gs_core *core, struct gs_command *command) {
+    struct gs_origins_result *result = &command->result.origins;
+    struct gs_vector copied = {0};
+    int error = gs_copies_vector(core, command->request.origins.stored_in, &copied);
+    if (error == 0 && copied.count > 0) {
+        result->copied.heads = gs_arena_copy(&command->arena, copied.heads, copied.count * sizeof *copied.heads);
+        result->copied.count = result->copied.heads != NULL ? copied.count : 0;
+        error = result->copied.heads != NULL ? 0 : GS_ENOMEM;
+    }
+    gs_vector_close(&copied);
+    const char *old_region = gs_forms_who_lacks(core, GS_FORM_STORED_IN);
+    if (error == 0 && old_region != NULL) {
+        result->old_region = gs_arena_copy(&command->arena, old_region, strlen(old_region) + 1);
+        error = result->old_region != NULL ? 0 : GS_ENOMEM;
+    }
+    return error;
+}
+
 int gs_origins_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_ORIGINS);
     struct gs_report report = {.core = core, .arena = &command->arena};
@@ -149,6 +170,10 @@ int gs_origins_command(struct gs_core *core, struct gs_command *command, struct 
     command->result.origins = (struct gs_origins_result){.names = names, .count = count, .shard = core->config.shard};
     command->error = report.error != 0 ? report.error : add_stability(core, names, count);
     command->result.origins.final_ms = final_ms(core);
+    if (command->request.origins.stored_in > 0 && command->error == 0) {
+        command->error = add_copies(core, command);
+        command->error = command->error != 0 ? command->error : gs_elsewhere_ask(core, update);
+    }
     return command->request.origins.verdicts != NULL && command->error == 0 ? gs_judging_command(core, command, update)
                                                                             : gs_update_answer(update, command);
 }

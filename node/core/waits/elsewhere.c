@@ -18,8 +18,6 @@
 #include "node/core/waits/waits.h"
 #include "node/model/commands/call.h"
 
-#include <string.h>
-
 enum { DECLARED_WAIT_MS = 1000 /* remains for the `storedIn` of an action, even if its homes were slow to arrive */ };
 
 static int need(struct gs_vector *needed, const gs_origin *origin, uint64_t seq) {
@@ -66,16 +64,10 @@ static bool link_reports_all(const struct gs_peer_state *peer, const struct gs_v
 }
 
 static bool log_shows_all(const struct gs_core *core, const gs_public_key *key, const struct gs_vector *needed) {
-    for (uint32_t i = 0; i < core->origins.count; i++) {
-        const struct gs_origin_state *origin = core->origins.list[i];
-        if (origin->is_latest && memcmp(&origin->key, key, sizeof *key) == 0) {
-            struct gs_vector shown = {0};
-            bool all = gs_stable_shown(core, origin, &shown) == 0 && gs_vector_covers(&shown, needed);
-            gs_vector_close(&shown);
-            return all;
-        }
-    }
-    return false;
+    struct gs_vector shown = {0};
+    const bool all = gs_stable_shown_by(core, key, &shown) == 0 && gs_vector_covers(&shown, needed);
+    gs_vector_close(&shown);
+    return all;
 }
 
 /* A region may have lost its disk since it wrote a batch. So its batches count only while no link brings its vector,
@@ -102,11 +94,11 @@ uint32_t gs_elsewhere_regions(const struct gs_core *core) {
     return count_regions(core, NULL);
 }
 
-static int ask(struct gs_core *core, const struct gs_vector *needed, struct gs_update *update) {
+int gs_elsewhere_ask(struct gs_core *core, struct gs_update *update) {
     const gs_origin *self = &core->origins.self->origin;
     struct gs_stored_word word = {.asks = true, .origin = *self, .seq = gs_vector_seq(&core->log.stored, self)};
     int error = 0;
-    for (uint32_t i = 0; gs_vector_find(needed, self) != NULL && error == 0 && i < gs_relay_peer_count(core); i++) {
+    for (uint32_t i = 0; error == 0 && i < gs_relay_peer_count(core); i++) {
         struct gs_peer_state *peer = gs_relay_peer_at(core, i);
         if (peer->asked_seq < word.seq) {
             struct gs_buffer message = {0};
@@ -136,7 +128,8 @@ static int retry(struct gs_core *core, struct gs_command *command, struct gs_upd
     uint32_t count = count_regions(core, &command->wait.needed);
     if (count < command->request.write.stored_in && core->mono_ms < command->progress.write.until_mono_ms &&
         gs_confirmations_add(core, command, find_awaited(core, command), update)) {
-        return ask(core, &command->wait.needed, update);
+        const bool needs_own = gs_vector_find(&command->wait.needed, &core->origins.self->origin) != NULL;
+        return needs_own ? gs_elsewhere_ask(core, update) : 0;
     }
     if (count >= command->request.write.stored_in) {
         gs_peer_lease_check_response(core, command);

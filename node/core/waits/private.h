@@ -18,6 +18,7 @@ struct gs_waits {
         uint64_t last_number;
         bool news;            /* a confirmation has arrived */
     } stored;                 /* the indexes of GS_LINE_STORED (confirmations.h) */
+    struct gs_vector copied;  /* owned; what peers had confirmed on links that have closed since (copies.h) */
     uint32_t unanswered;      /* the shell's commands that the core has taken and not returned */
     bool news;                /* something has changed that may unblock a command */
     bool shut;                /* no more commands may wait */

@@ -111,6 +111,8 @@ int gs_elsewhere_step(struct gs_core *core, struct gs_update *update);
 void gs_elsewhere_end_waits(struct gs_core *core, struct gs_update *update);
 /* Returns the number of regions that can store a write, including this one. */
 uint32_t gs_elsewhere_regions(const struct gs_core *core);
+/* Asks each peer, unless it was asked already, to confirm when it has stored this node's events so far. */
+int gs_elsewhere_ask(struct gs_core *core, struct gs_update *update);
 /* Handles a message in which a peer asks this node to confirm that events are on disk, or confirms that they are on the
  * peer's disk. */
 int gs_elsewhere_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_stored_word *word,

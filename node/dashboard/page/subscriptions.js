@@ -12,6 +12,7 @@ const about = (one) => `${one.eventTypes ? list(one.eventTypes) : "all events"} 
 function state(one) {
   if (one.parked > 0) return h("span", { class: "state away" }, `${count(one.parked, "event")} dead-lettered`);
   if (one.lag.events === 0) return h("span", { class: "state ok" }, "up to date");
+  if (one.lag.awaitsRegions && one.leased === 0 && one.lag.seconds > 2) return h("span", { class: "state late" }, "waiting for another region");
   return h("span", { class: `state ${one.lag.seconds > 60 ? "late" : "ok"}` }, one.leased > 0 ? "processing" : one.lag.seconds > 60 ? "stalled" : "lagging");
 }
 

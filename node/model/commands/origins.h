@@ -4,6 +4,7 @@
 #define GS_NODE_MODEL_COMMANDS_ORIGINS_H
 
 #include "gossip/batch.h"
+#include "gossip/vector.h"
 #include "node/base/shard.h"
 #include "node/model/merged_runs.h"
 
@@ -30,6 +31,7 @@ struct gs_origin_name {
 
 struct gs_origins_request {
     struct gs_verdict_exchange *verdicts; /* NULL, or the input and results of violation detection */
+    uint32_t stored_in;                   /* 0, or the number of regions for the result's `copied` */
 };
 
 struct gs_origins_result {
@@ -37,6 +39,10 @@ struct gs_origins_result {
     uint32_t count;
     uint64_t final_ms;     /* no event with an earlier timestamp can still arrive */
     struct gs_shard shard; /* this node's shard */
+    /* Only with `stored_in`: the events that so many regions have stored (node/core/waits/copies.h), in the command's
+     * arena, and NULL or the name of a region whose version cannot read a subscription with that setting. */
+    struct gs_vector copied;
+    const char *old_region;
 };
 
 #endif

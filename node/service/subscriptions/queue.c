@@ -1,5 +1,6 @@
 #include "node/service/subscriptions/queue.h"
 
+#include "node/base/assertion.h"
 #include "node/base/clock.h"
 #include "node/service/subscriptions/losses.h"
 
@@ -38,6 +39,7 @@ static int copy_names(struct gs_queue *queue) {
     if (names == NULL) {
         return GS_ENOMEM;
     }
+    names->request.origins.stored_in = queue->settings.stored_in;
     gs_gateway_call(queue->gateway, names);
     int error = names->error;
     if (error != 0) {
@@ -199,6 +201,25 @@ int gs_queue_next(struct gs_queue *queue) {
     return error;
 }
 
+int gs_queue_check_held(struct gs_queue *queue, const gs_origin *origin, uint64_t seq, bool *ret_held) {
+    GS_ASSERT(queue->names != NULL);
+    /* The settings may have been loaded or changed during this read transaction. */
+    const int error = queue->names->request.origins.stored_in != queue->settings.stored_in ? copy_names(queue) : 0;
+    if (error == 0) {
+        *ret_held = queue->settings.stored_in > 0 && seq > gs_vector_seq(&queue->names->result.origins.copied, origin);
+    }
+    return error;
+}
+
+int gs_queue_check_versions(struct gs_queue *queue, struct gs_problem *problem) {
+    const int error = queue->settings.stored_in > 0 ? gs_queue_begin_read(queue) : 0;
+    const char *region = error == 0 && queue->settings.stored_in > 0 ? queue->names->result.origins.old_region : NULL;
+    return region == NULL
+               ? error
+               : gs_problem_set(problem, GS_EOLDREGION, "/storedIn",
+                                "region %s does not support storedIn: upgrade or retire that region", region);
+}
+
 static uint64_t hash_aggregate(const struct gs_queue *queue, const struct gs_event_change *change) {
     uint8_t name[2 * GS_ID_BYTES_MAX + 1];
     uint64_t hash = 0;
@@ -271,6 +292,10 @@ int gs_queue_count(struct gs_queue *queue) {
     uint64_t since_ms = queue->work.count > 0 ? queue->work.items[0].written_ms
                         : error == 0          ? gs_hlc_ms(queue->cursor.event->clock)
                                               : 0;
+    bool is_held = false;
+    if (error == 0) {
+        error = gs_queue_check_held(queue, &queue->cursor.record->head.origin, queue->cursor.event->seq, &is_held);
+    }
     error = error == GS_ENOTFOUND || error == GS_EBUSY ? 0 : error;
     if (queue->ahead.position < reach->position ||
         (queue->ahead.position == reach->position && queue->ahead.event < reach->event)) {
@@ -290,6 +315,7 @@ int gs_queue_count(struct gs_queue *queue) {
     }
     queue->lag = (struct gs_queue_lag){.events = queue->work.count + queue->ahead.events,
                                        .since_ms = since_ms,
+                                       .is_held = is_held,
                                        .more = queue->ahead.position <= queue->indexed};
     return error;
 }

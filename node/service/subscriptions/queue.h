@@ -25,6 +25,7 @@ struct gs_queue_lag {
     uint64_t events;
     uint64_t since_ms; /* when the oldest unacknowledged event was written, or 0 if there is none */
     bool more;         /* the log has further records that were not counted */
+    bool is_held;      /* the next unread event waits for other regions to store it */
 };
 
 struct gs_queue {
@@ -66,6 +67,9 @@ struct gs_queue {
         uint64_t news;             /* the count of change notifications (node/runtime/gateway/news.h) */
         uint64_t due_ms;           /* when an unacknowledged event may next become deliverable */
         uint64_t until_ms;         /* waiting workers do not scan again before this time */
+        struct gs_event_name held; /* the last event that was found to wait for other regions */
+        uint64_t held_since_ms;
+        bool is_held; /* that event is still the next one */
         bool was;
     } quiet;
 
@@ -119,6 +123,11 @@ int gs_queue_store(struct gs_queue *queue, enum gs_queue_part part, struct gs_sl
 /* Advances to the next matching event, and leaves queue->cursor there. Returns 0, GS_ENOTFOUND at the end of the log,
  * or GS_EBUSY if the caller must call again to continue the search. */
 int gs_queue_next(struct gs_queue *queue);
+/* Determines whether the setting `storedIn` holds the event back. It needs a read transaction, and uses the
+ * confirmations that had arrived when that began. */
+int gs_queue_check_held(struct gs_queue *queue, const gs_origin *origin, uint64_t seq, bool *ret_held);
+/* Returns GS_EOLDREGION, with a problem, if some region's version cannot read queue->settings. */
+int gs_queue_check_versions(struct gs_queue *queue, struct gs_problem *problem);
 /* Adds the event that gs_queue_next has found to the events in progress. Returns 0 or GS_ENOMEM. */
 int gs_queue_meet(struct gs_queue *queue);
 /* Looks up an event by its id, and fills in its position and the aggregates that it changed. Returns GS_ENOTFOUND if

@@ -8,6 +8,7 @@
  * 2. Only one worker has an event at a time. A lease lasts for its `ackSeconds`, even across a restart of the node.
  * 3. After the node has confirmed an acknowledgment, this region never delivers the event again.
  * 4. Events of one aggregate are delivered in the order of this region's log (see work.h for details).
+ * 5. With the setting `storedIn`, an event is delivered only when so many regions have stored it.
  *
  * The position is replicated in a gs.subscription aggregate, so it survives the loss of a region. Each region writes
  * only its own member of that aggregate, and delivers each event to its own workers. A region without a member

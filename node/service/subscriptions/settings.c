@@ -13,10 +13,10 @@
 
 #include <string.h>
 
-enum { TYPES, EVENT_TYPES, REGIONS, FROM, RETRIES, ACK_SECONDS, AGGREGATES, MEMBERS };
+enum { TYPES, EVENT_TYPES, REGIONS, FROM, RETRIES, ACK_SECONDS, STORED_IN, AGGREGATES, MEMBERS };
 
-static const char *const names[MEMBERS] = {"types",   "eventTypes", "regions",   "from",
-                                           "retries", "ackSeconds", "aggregates"};
+static const char *const names[MEMBERS] = {"types",   "eventTypes", "regions",  "from",
+                                           "retries", "ackSeconds", "storedIn", "aggregates"};
 
 static struct gs_slice read_text(struct gs_slice value) {
     struct gs_reader reader;
@@ -85,8 +85,9 @@ static int read_members(struct gs_slice value, bool stored, struct gs_slice ret_
             size_t length = name.length < 64 ? name.length : 64;
             memcpy(field + 1, name.bytes, length);
             field[length + 1] = '\0';
-            return gs_problem_set(problem, GS_EINVAL, gs_utf8_valid(field, length + 1) ? field : NULL,
-                                  "a subscription may have types, eventTypes, regions, from, retries and ackSeconds");
+            return gs_problem_set(
+                problem, GS_EINVAL, gs_utf8_valid(field, length + 1) ? field : NULL,
+                "a subscription may have types, eventTypes, regions, from, retries, ackSeconds and storedIn");
         }
         ret_values[at] = member;
     }
@@ -139,6 +140,10 @@ int gs_queue_settings_read(struct gs_slice value, bool stored, struct gs_arena *
     error = error != 0
                 ? error
                 : read_number(values[ACK_SECONDS], "/ackSeconds", 1, GS_QUEUE_ACK_S_MAX, &settings.ack_s, problem);
+    error = error != 0
+                ? error
+                : read_number(values[STORED_IN], "/storedIn", 1, GS_QUEUE_STORED_IN_MAX, &settings.stored_in, problem);
+    settings.stored_in = settings.stored_in > 1 ? settings.stored_in : 0;
     settings.limited = values[AGGREGATES].bytes != NULL;
     if (error == 0) {
         *ret_settings = settings;
@@ -165,6 +170,7 @@ void gs_queue_settings_write(const struct gs_queue_settings *settings, struct gs
     count += settings->event_type_count > 0 ? 1 : 0;
     count += settings->from.length > 0 ? 1 : 0;
     count += gs_queue_settings_has_regions(settings) ? 1 : 0;
+    count += settings->stored_in > 0 ? 1 : 0;
     count += settings->type_count > 0 ? 1 : 0;
     gs_write_map(out, count);
     write_key(names[ACK_SECONDS], out);
@@ -190,6 +196,10 @@ void gs_queue_settings_write(const struct gs_queue_settings *settings, struct gs
     }
     write_key(names[RETRIES], out);
     gs_write_uint(out, settings->retries);
+    if (settings->stored_in > 0) {
+        write_key(names[STORED_IN], out);
+        gs_write_uint(out, settings->stored_in);
+    }
     if (settings->type_count > 0) {
         write_texts(names[TYPES], settings->types, settings->type_count, out);
     }
@@ -215,6 +225,9 @@ void gs_queue_settings_show(const struct gs_queue_settings *settings, struct gs_
     gs_json_slice(out, names[FROM], settings->from);
     gs_json_uint(out, names[RETRIES], settings->retries);
     gs_json_uint(out, names[ACK_SECONDS], settings->ack_s);
+    if (settings->stored_in > 0) {
+        gs_json_uint(out, names[STORED_IN], settings->stored_in);
+    }
 }
 
 void gs_queue_settings_limit(struct gs_queue_settings *settings, const struct gs_principal *principal) {

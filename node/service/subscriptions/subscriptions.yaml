@@ -56,7 +56,7 @@
       "201":
         description: The subscription was created.
         content: {application/json: {schema: {$ref: "#/components/schemas/Subscription"}}}
-    x-problems: [too_large, region_retired]
+    x-problems: [too_large, region_retired, region_too_old]
   delete:
     operationId: deleteSubscription
     x-lane: worker
@@ -197,6 +197,15 @@ SubscriptionSettings:
       maximum: 86400
       default: 30
       description: "The lease duration: the number of seconds that a worker has to acknowledge its events."
+    storedIn:
+      type: integer
+      minimum: 1
+      maximum: 999
+      default: 1
+      description: >-
+        Delivers an event only when this many regions have stored it, or all regions of a smaller cluster. With 2, a
+        worker receives no event that the loss or suspension of one region can undo. Values above 1 are rejected
+        until all regions run 0.8.
 SubscriptionRegions:
   description: >-
     Delivers only events that were written in these regions; `own` is the region that serves the request. Defaults to
@@ -216,6 +225,7 @@ Subscription:
     from: {type: string}
     retries: {type: integer}
     ackSeconds: {type: integer}
+    storedIn: {type: integer, description: "Present if it is greater than 1."}
     lag:
       type: object
       description: >-
@@ -226,6 +236,7 @@ Subscription:
         events: {$ref: "#/components/schemas/Count"}
         seconds: {$ref: "#/components/schemas/Count"}
         more: {type: boolean, description: "True if the node is still counting, so that the actual number of events is higher."}
+        awaitsRegions: {type: boolean, description: "True if `storedIn` holds back the next event, and so all later ones."}
     leased: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of events that are currently leased to workers."}
     parked:
       allOf: [{$ref: "#/components/schemas/Count"}]

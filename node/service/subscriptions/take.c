@@ -14,14 +14,28 @@
 #include <string.h>
 
 enum {
-    CHOOSE_MS = 100,      /* after this time, a scan for rare events delivers what it has found */
-    UNSTORED_MAX = 100000 /* the most nonmatching records that a restart would have to scan again */
+    CHOOSE_MS = 100,       /* after this time, a scan for rare events delivers what it has found */
+    UNSTORED_MAX = 100000, /* the most nonmatching records that a restart would have to scan again */
+    HELD_CHECK_MS_MAX = 500,
+    HELD = 1 /* a result of the functions that choose events */
 };
 
-static int choose_under_way(const struct gs_queue *queue, struct gs_choice *choice) {
+/* Returns HELD if the event must wait for other regions. All later events wait too, which keeps their order. */
+static int admit(struct gs_queue *queue, const gs_origin *origin, uint64_t seq, uint64_t now_ms) {
+    bool is_held = false;
+    const int error = gs_queue_check_held(queue, origin, seq, &is_held);
+    if (is_held && (queue->quiet.held.seq != seq || !gs_origin_equal(&queue->quiet.held.origin, origin))) {
+        queue->quiet.held = (struct gs_event_name){.origin = *origin, .seq = seq};
+        queue->quiet.held_since_ms = now_ms;
+    }
+    return is_held ? HELD : error;
+}
+
+static int choose_under_way(struct gs_queue *queue, struct gs_choice *choice) {
     int error = 0;
     for (uint32_t i = 0; i < queue->work.count && error == 0 && !choice->full; i++) {
-        error = gs_choice_offer(choice, &queue->work, i);
+        error = admit(queue, &queue->work.items[i].origin, queue->work.items[i].seq, choice->now_ms);
+        error = error == 0 ? gs_choice_offer(choice, &queue->work, i) : error;
     }
     return error;
 }
@@ -34,6 +48,9 @@ static int choose_new(struct gs_queue *queue, struct gs_choice *choice) {
            (choice->count == 0 || gs_mono_ms() <= end_ms)) {
         error = gs_queue_next(queue);
         const uint32_t event = (uint32_t)queue->reach.event;
+        if (error == 0) {
+            error = admit(queue, &queue->cursor.record->head.origin, queue->cursor.event->seq, choice->now_ms);
+        }
         error = error == 0 ? gs_queue_meet(queue) : error;
         error = error == 0 ? gs_choice_offer_added(choice, &queue->work, queue->reach.position, event) : error;
     }
@@ -83,7 +100,7 @@ struct taken {
  * scan again. */
 static bool is_quiet(const struct gs_queue *queue, struct gs_queue_take *take, uint64_t now_ms) {
     uint64_t next_ms = queue->quiet.due_ms;
-    if (queue->quiet.news != take->news) {
+    if (queue->quiet.news != take->news || (queue->quiet.is_held && !take->is_repeated)) {
         uint64_t again_ms = take->is_repeated ? queue->quiet.until_ms : 0;
         next_ms = next_ms < again_ms ? next_ms : again_ms;
     }
@@ -96,6 +113,14 @@ static void note_quiet(struct gs_queue *queue, const struct gs_queue_take *take,
     queue->quiet.news = take->news;
     queue->quiet.due_ms = take->next_ms;
     queue->quiet.until_ms = now_ms + GS_QUEUE_GATHER_MS;
+}
+
+/* A confirmation causes no change notification, so a waiting worker polls for it. The interval grows with the wait, so
+ * that it adds about a quarter to a round trip at most, and costs little during a partition. */
+static uint64_t next_check_ms(const struct gs_queue *queue, uint64_t now_ms) {
+    const uint64_t since_ms = queue->quiet.held_since_ms;
+    const uint64_t pause_ms = GS_QUEUE_GATHER_MS + (now_ms > since_ms ? (now_ms - since_ms) / 4 : 0);
+    return now_ms + (pause_ms < HELD_CHECK_MS_MAX ? pause_ms : HELD_CHECK_MS_MAX);
 }
 
 /* Returns true if the state must be stored although no event is delivered. */
@@ -113,7 +138,8 @@ static int take_from(struct gs_queue_call *call, struct gs_queue *queue, struct 
     choice->retries = rules.retries;
     int error = choose(queue, choice);
     bool more = error == GS_EBUSY;
-    error = more ? 0 : error;
+    queue->quiet.is_held = error == HELD;
+    error = more || queue->quiet.is_held ? 0 : error;
     taken->until_ms = choice->now_ms + queue->settings.ack_s * UINT64_C(1000);
     if (error == 0 && choice->count > 0) {
         error = write_events(call, queue, choice);
@@ -126,6 +152,9 @@ static int take_from(struct gs_queue_call *call, struct gs_queue *queue, struct 
         error = gs_queue_store(queue, GS_QUEUE_PLACE, call->who->subject, call->problem);
     }
     take->next_ms = more ? choice->now_ms : gs_work_next_ms(&queue->work, choice->now_ms);
+    if (queue->quiet.is_held && next_check_ms(queue, choice->now_ms) < take->next_ms) {
+        take->next_ms = next_check_ms(queue, choice->now_ms);
+    }
     note_quiet(queue, take, choice->now_ms);
     return error;
 }

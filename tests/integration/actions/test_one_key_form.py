@@ -178,6 +178,14 @@ class Release07(unittest.TestCase):
             for value in (True, False):
                 answer = self.new.call("PUT", f"/actions/a{query}", {"source": action(""), "oneKeyForm": value}).json
                 self.assertEqual((answer["code"], US in answer["detail"]), ("region_too_old", True))
+        answer = self.new.call("PUT", "/subscriptions/pay", {"storedIn": 2}).json  # It has the same feature level.
+        self.assertEqual((answer["code"], US in answer["detail"]), ("region_too_old", True))
+        self.assertEqual(self.new.call("GET", "/subscriptions/pay").status, 404)
+        succeed(self.new.call("PUT", "/subscriptions/mail", {"storedIn": 1}))
+        self.assertEqual(self.new.call("PUT", "/subscriptions/mail", {"storedIn": 2}).status, 409)
+        self.assertNotIn("storedIn", self.new.call("GET", "/subscriptions/mail").json)
+        self.cluster.wait_converged()
+        succeed(self.old.call("POST", "/subscriptions/mail/take", {}))
         self.assertIn(f"region {US} does not support oneKeyForm", apply(self.new, {**GAME, **DECLARED}).stderr)
         self.assertIn("requires version 0.8", apply(self.old, {**GAME, **DECLARED}).stderr)
         self.cluster.program, current = self.old.program, self.cluster.program
@@ -190,6 +198,7 @@ class Release07(unittest.TestCase):
         wait_for("the upgrade", lambda: apply(self.new, {**GAME, **DECLARED}).returncode == 0)
         self.cluster.wait_converged()
         self.assertEqual([count(node) for node in self.cluster], [1, 1])
+        succeed(self.new.call("PUT", "/subscriptions/pay", {"storedIn": 2}))
 
     def test_a_region_that_starts_later_does_not_run_the_action(self) -> None:
         self.new.start()

@@ -11,6 +11,7 @@ from support.http_client import token
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
+STORED = {"Stored-In": "2", "Wait": "30000"}
 
 
 class Case(unittest.TestCase):
@@ -35,11 +36,11 @@ class Case(unittest.TestCase):
         self.call("PUT", "/" + name, {"types": [name], **settings}, 201)
         return name
 
-    def write(self, name, *ids, event_type="made", node=None):
+    def write(self, name, *ids, event_type="made", node=None, **options):
         """An event of each of these aggregates; their ids."""
         answer = (node or self.node).call("POST", "/events", {"events": [
             {"aggregateType": name, "aggregateId": id, "eventType": event_type,
-             "ops": [increment("/n")]} for id in ids]})
+             "ops": [increment("/n")]} for id in ids]}, **options)
         self.assertEqual(answer.status, 201, answer)
         return [event["eventId"] for event in answer.json["events"]]
 
@@ -179,6 +180,7 @@ class Subscriptions(Case):
                 ("PUT", "/x", {"retries": 101}, 400, "/retries"), ("PUT", "/x", {"aggregates": []}, 400, "/aggregates"),
                 ("PUT", "/x", {"from": "999999999.0"}, 400, "/from"),
                 ("PUT", "/x", {"ackSeconds": 0}, 400, "/ackSeconds"),
+                ("PUT", "/x", {"storedIn": 0}, 400, "/storedIn"), ("PUT", "/x", {"storedIn": "2"}, 400, "/storedIn"),
                 ("POST", f"/{name}/take", {"limit": 0}, 400, "/limit"), ("POST", f"/{name}/done", {}, 400, "/lease"),
                 ("POST", f"/{name}/done", {"lease": "x"}, 410, "/lease"),
                 ("POST", f"/{name}/done", {"lease": "x", "failed": ["y"]}, 400, "/failed/0")):
@@ -186,6 +188,11 @@ class Subscriptions(Case):
                 self.assertEqual(self.call(method, path, body, status)["field"], field)
         self.call("DELETE", "/" + name, status=204)
         self.call("GET", "/" + name, status=404)
+
+    def test_a_single_region_satisfies_stored_in(self):
+        name = self.make(storedIn=2)
+        events = self.write(name, "a")
+        self.assertEqual((self.take(name)[0], self.call("GET", "/" + name)["storedIn"]), (events, 2))
 
     def test_metrics(self):
         name = self.make()
@@ -251,6 +258,65 @@ class Regions(Case):
             taken, lease = self.take(name, node)
             self.assertEqual(taken, events)
             self.done(name, lease, node=node)
+
+
+class StoredIn(Case):
+    regions, network = REGIONS, Network
+
+    def setUp(self):
+        self.links = self.cluster.network
+        self.addCleanup(self.cluster.wait_linked)
+        self.addCleanup(self.links.heal)
+
+    def lag(self, name):
+        lag = self.call("GET", "/" + name)["lag"]
+        return lag["events"], lag.get("awaitsRegions")
+
+    def test_an_event_waits_for_a_second_region(self):
+        name, released = self.make(storedIn=2), next(self.names)
+        self.call("PUT", "/" + released, {"types": [name]}, 201)
+        confirmed = self.write(name, "a", headers=STORED)
+        self.links.isolate(EU)
+        held = self.write(name, "b", "c")
+        self.assertEqual(self.take(released)[0], confirmed + held)
+        taken, lease = self.take(name, waitMs=15000)
+        self.assertEqual(taken, confirmed)
+        self.done(name, lease)
+        self.assertEqual((self.take(name, waitMs=300), self.lag(name)), (([], None), (2, True)))
+        self.node.kill()
+        self.node.start()
+        self.assertEqual((self.take(name, waitMs=300), self.lag(name)), (([], None), (2, True)))
+        self.links.heal()
+        self.assertEqual((self.take(name, waitMs=30000)[0], self.lag(name)), (held, (2, None)))
+
+    def test_a_confirmed_write_is_delivered_at_once(self):
+        name = self.make(storedIn=2)
+        self.cluster.wait_converged()
+        for id in "abcde":
+            self.assertEqual(self.write(name, id, headers=STORED), self.take(name)[0])
+
+    def test_the_author_counts_and_more_regions_can_be_required(self):
+        name, three = self.make(storedIn=2), next(self.names)
+        self.call("PUT", "/" + three, {"types": [name], "storedIn": 9}, 201)
+        self.cluster.wait_converged()
+        self.links.isolate(AP)
+        events = self.write(name, "a", node=self.cluster[US])
+        self.assertEqual(self.take(name, waitMs=30000)[0], events)
+        self.assertEqual((self.take(three, waitMs=300)[0], self.lag(three)), ([], (1, True)))
+        self.links.heal()
+        self.assertEqual(self.take(three, waitMs=30000)[0], events)
+
+    def test_the_choice_holds_back_events_that_were_read_before(self):
+        name = self.make()
+        self.links.isolate(EU)
+        first, second = self.write(name, "a", "a")
+        _, lease = self.take(name, limit=1)
+        self.assertEqual(self.take(name)[0], [], "this call reads the second event, which waits for the first")
+        self.done(name, lease)
+        self.call("PUT", "/" + name, {"types": [name], "storedIn": 2})
+        self.assertEqual(self.take(name, waitMs=300)[0], [])
+        self.links.heal()
+        self.assertEqual(self.take(name, waitMs=30000)[0], [second])
 
 
 class WritingRegions(Case):

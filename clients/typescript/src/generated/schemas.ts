@@ -308,12 +308,12 @@ export type SubjectErased = { subject: string; actorHidden?: boolean; events: Co
 export type SubjectExport = { subject: string; events: FeedEvent[]; timers?: Timer[]; audit: AuditEntry[]; next: string
     | null };
 export type Subscription = { name: Name; types?: Name[]; eventTypes?: Name[]; regions?: SubscriptionRegions;
-    from: string; retries: number; ackSeconds: number; lag: { events: Count; seconds: Count; more?: boolean };
-    leased: Count; parked: Count; gone: Count };
+    from: string; retries: number; ackSeconds: number; storedIn?: number; lag: { events: Count; seconds: Count;
+    more?: boolean; awaitsRegions?: boolean }; leased: Count; parked: Count; gone: Count };
 export type SubscriptionList = { items: Subscription[] };
 export type SubscriptionRegions = "own" | string[];
 export type SubscriptionSettings = { types?: Name[]; eventTypes?: Name[]; regions?: SubscriptionRegions; from?: string;
-    retries?: number; ackSeconds?: number };
+    retries?: number; ackSeconds?: number; storedIn?: number };
 export type Suspension = { region: Region; state: "voting" | "closing" | "suspended" | "returning"; heir: Region;
     awaiting: string | null; since: string };
 export type Sync = { syncId: string; mode: "delta" | "verify" | "full" | "bootstrap" | "history"; status: SyncStatus;

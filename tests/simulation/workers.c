@@ -1,0 +1,101 @@
+#include "tests/simulation/workers.h"
+
+#include "node/core/replica.h"
+#include "node/core/waits/copies.h"
+#include "tests/simulation/losses.h"
+#include "tests/simulation/suspension_play.h"
+#include "tests/simulation/suspensions.h"
+
+#include <stdlib.h>
+
+enum { STORED_IN = 2, POLL_MS = 100, DELIVERY_MS = 15000 };
+
+static uint32_t count_holders(const struct sim_world *world, const struct gs_head *event) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        const bool has_stored = sim_region_holds(world, i, &event->origin, event->seq) ||
+                                sim_loss_find(world, i, &event->origin, event->seq) != NULL;
+        count += has_stored ? 1 : 0;
+    }
+    return count;
+}
+
+static void fail(struct sim_world *world, uint32_t node, const struct gs_head *event, const char *wrong) {
+    sim_fail(world, "paid-once: the worker of node %u %s the event %02x%02x:%llu", node, wrong, event->origin.bytes[0],
+             event->origin.bytes[1], (unsigned long long)event->seq);
+}
+
+static void take(struct sim_world *world, uint32_t node) {
+    struct gs_vector *delivered = &world->play->delivered[node];
+    const struct gs_core *core = world->nodes[node].core;
+    struct gs_vector released = {0};
+    if (gs_vector_covers(delivered, &core->log.stored)) {
+        return;
+    }
+    if (gs_copies_vector(core, STORED_IN, &released) != 0) {
+        abort();
+    }
+    for (uint32_t i = 0; i < released.count; i++) {
+        const struct gs_head *last = &released.heads[i];
+        if (last->seq <= gs_vector_seq(delivered, &last->origin)) {
+            continue;
+        }
+        if (count_holders(world, last) < STORED_IN) {
+            fail(world, node, last, "receives, before a second region has stored it,");
+        }
+        if (gs_vector_set(delivered, last) != 0) {
+            abort();
+        }
+    }
+    gs_vector_close(&released);
+}
+
+void sim_workers_take(struct sim_world *world) {
+    for (uint32_t i = 0; world->play != NULL && i < world->plan.nodes; i++) {
+        if (sim_play_reaches(world, i)) {
+            take(world, i);
+        }
+    }
+}
+
+/* Returns the reason why an event that two regions had stored may be lost, or NULL. */
+static const char *find_excuse(const struct sim_world *world, const struct gs_head *event) {
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        const struct sim_loss *loss = sim_loss_find(world, i, &event->origin, event->seq);
+        if (loss != NULL && loss->cause == SIM_LOSS_FAULT) {
+            return "one region lost its disk, and the other was suspended";
+        }
+    }
+    return NULL;
+}
+
+static void check_kept(struct sim_world *world, uint32_t node, const struct gs_vector *final) {
+    const struct gs_vector *delivered = &world->play->delivered[node];
+    for (uint32_t i = 0; i < delivered->count; i++) {
+        const struct gs_head *last = &delivered->heads[i];
+        const bool is_kept = last->seq <= gs_vector_seq(final, &last->origin);
+        if (sim_judges(world, SIM_CHECK_PAID_ONCE, is_kept ? NULL : find_excuse(world, last)) && !is_kept) {
+            fail(world, node, last, "has acted, although the final log lacks");
+        }
+    }
+}
+
+void sim_workers_check(struct sim_world *world) {
+    struct gs_vector final = {0};
+    if (gs_vector_copy(&final, &world->nodes[0].core->log.stored) != 0) {
+        abort();
+    }
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        check_kept(world, i, &final);
+    }
+    const uint64_t end_ms = world->now_ms + DELIVERY_MS;
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        while (!world->failed && !gs_vector_covers(&world->play->delivered[i], &final)) {
+            sim_suspensions_pass(world, POLL_MS);
+            if (world->now_ms > end_ms) {
+                sim_fail(world, "paid-once: the worker of node %u does not receive the whole log", i);
+            }
+        }
+    }
+    gs_vector_close(&final);
+}
