@@ -542,6 +542,7 @@ static int start_node(struct service *service, struct gs_problem *problem) {
                 .limits_work = config->limits_work,
                 .close_after_ms = config->close_after_ms,
                 .suspend_after_ms = config->suspend_after_ms,
+                .fence_after_ms = config->fence_after_ms,
                 .idempotency_ms = IDEMPOTENCY_MS,
                 .idempotency_max = (uint32_t)config->requests_in_memory,
                 .idempotency_run = (uint32_t)clamp(config->requests_in_memory, 0, IDEMPOTENCY_RUN_MAX),

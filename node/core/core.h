@@ -97,6 +97,7 @@ struct gs_core_config {
     uint64_t
         close_after_ms; /* an earlier life of our key is closed once nothing has come of it for so long; 0: never */
     uint64_t suspend_after_ms; /* the period of this region's lease (closing/lease.h); 0: it needs none */
+    uint64_t fence_after_ms;   /* the silence after which it is isolated (closing/isolation.h); 0: never */
     /* A start stops waiting for the events of its peers after this long without progress; 0: it does not wait. */
     uint64_t catch_up_timeout_ms;
     bool awaits_peer;            /* a start that cannot prove its log complete catches up until a peer has connected */

@@ -36,6 +36,7 @@ core_lib = static_library(
     'closing/earlier_votes.c',
     'closing/failover.c',
     'closing/failure.c',
+    'closing/isolation.c',
     'closing/lease.c',
     'closing/retire.c',
     'closing/suspension.c',

@@ -11,7 +11,7 @@ measure the capacity. They then make purchases at half of it, at five times it f
   requests    the requests that the nodes received for each call of the peak and after it
   recovery    the seconds after the peak until no call is rejected, and 90% of each second's calls take at most twice
               the 99th percentile before the peak, plus 50 ms; 20 means that the run ended first
-  fenced      the regions that were ever fenced
+  fenced      the regions that were ever fenced, by an expired peer lease or by GS_FENCE_AFTER
 
 The exit status is 1 unless every region's log has each acknowledged call once, each uncertain call at most once, and
 no other call.
@@ -181,6 +181,7 @@ def measure(cluster: Any, options: argparse.Namespace, in_progress: int) -> tupl
     capacity = rate_between(first, WARM_UP, WARM_UP + MEASURING)
     cluster.wait_converged()
     requests, moves, fenced = count_requests(cluster), count_moves(cluster), set()
+    refused = {node.region: node.metric("gs_fence_refused_total") for node in cluster}
     with ThreadPoolExecutor(1) as pool:
         playing = pool.submit(play, cluster, options.client, SECOND_RUN, (capacity / 2, BEFORE), (5 * capacity, PEAK),
                               (capacity / 2, AFTER))
@@ -191,7 +192,8 @@ def measure(cluster: Any, options: argparse.Namespace, in_progress: int) -> tupl
                     print_queues(next(iter(cluster)))
             time.sleep(1)
     calls = playing.result()
-    fenced |= {node.region for node in cluster if '"event":"fenced"' in node.log()}
+    fenced |= {node.region for node in cluster  # a fence between two reviews of the health shows only in the counter
+               if '"event":"fenced"' in node.log() or node.metric("gs_fence_refused_total") > refused[node.region]}
     early = sum(call.due < BEFORE for call in calls)
     outcomes = collections.Counter(call.outcome for call in calls)
     if options.verbose:

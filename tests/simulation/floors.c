@@ -71,6 +71,8 @@ const struct sim_floor sim_floors[SIM_CHECKS] = {
     [SIM_CHECK_RETIRED] = {"retired", .percent = {[KIND_CHAINS] = 30}},
     [SIM_CHECK_ACCOUNTED] = {"accounted", .percent = {[KIND_CHAINS] = 90}},
     [SIM_CHECK_FENCE] = {"fence", .percent = {[KIND_SUSPENSIONS] = 60}},
+    [SIM_CHECK_STOPPED] = {"stopped", .percent = {[KIND_SUSPENSIONS] = 8}},
+    [SIM_CHECK_SPARED] = {"spared", .percent = {[KIND_SUSPENSIONS] = 25}},
     [SIM_CHECK_ONE_SUSPENDED] = {"one-suspended", .percent = {[KIND_SUSPENSIONS] = 15}},
     [SIM_CHECK_TWO_COPIES] = {"two-copies", .percent = {[KIND_SUSPENSIONS] = 30}},
     [SIM_CHECK_MERGED] = {"merged", .percent = {[KIND_SUSPENSIONS] = 20}},

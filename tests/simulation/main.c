@@ -250,7 +250,7 @@ static void add_grants(struct sim_plan *plan) {
 
 static uint32_t offered_options(enum sim_kind kind) {
     if (kind == KIND_FORKS || kind == KIND_CHAINS || kind == KIND_SUSPENSIONS) {
-        return SIM_OPTIONS_PASSIVE;
+        return SIM_OPTIONS_PASSIVE | (kind == KIND_SUSPENSIONS ? SIM_OPTION_FENCE : 0);
     }
     return SIM_OPTIONS_PASSIVE | SIM_OPTION_DRAINS | (kind == KIND_FOUND ? 0 : SIM_OPTION_STANDBYS) |
            (kind == KIND_GRANTS || kind == KIND_HOMES ? SIM_OPTION_STAGED : 0);

@@ -6,7 +6,7 @@ simulation = static_library('simulation', files(
   'nodes.c', 'once.c', 'requests.c', 'rewinds.c', 'rights.c', 'rows.c', 'rules.c', 'snapshot.c', 'standbys.c', 'story.c', 'truncation.c', 'verify.c', 'versions.c', 'volatiles.c', 'witness.c', 'world.c', '../../node/store/log/base.c',
   '../../node/store/log/truncate.c',
   'log_reader.c', 'verdicts.c', 'verdicts_model.c', '../../node/store/index/version_list.c',
-  'outages.c', 'suspension_checks.c', 'suspension_play.c', 'suspensions.c', 'workers.c',
+  'isolation_checks.c', 'outages.c', 'suspension_checks.c', 'suspension_play.c', 'suspensions.c', 'workers.c',
   ),
   tally,
   dependencies: [core, script, verdicts, test_batches, math],

@@ -58,6 +58,7 @@ static struct gs_core *make_core(struct sim_world *world, const struct sim_node 
     config.address_count = 1;
     config.scripts = world->plan.scripts;
     config.suspend_after_ms = node->index < SIM_SUSPENSION_NODES ? world->plan.suspend_after_ms[node->index] : 0;
+    config.fence_after_ms = world->plan.fence_after_ms;
     sim_forms_configure(world, node, &config);
     sim_requests_configure(world, &config);
     sim_witness_configure(world, node, &config);

@@ -12,14 +12,23 @@ static const struct {
     const char *name;
     uint32_t options;
 } names[] = {
-    {"shipped", SIM_OPTIONS_SHIPPED},  {"catch-up", SIM_OPTION_CATCH_UP},
-    {"redo", SIM_OPTION_REDO},         {"queues", SIM_OPTION_QUEUES},
-    {"aside", SIM_OPTION_ASIDE},       {"newest", SIM_OPTION_NEWEST},
-    {"dials", SIM_OPTION_DIALS},       {"cold", SIM_OPTION_COLD},
-    {"closed", SIM_OPTION_CLOSED},     {"standbys", SIM_OPTION_STANDBYS},
-    {"drains", SIM_OPTION_DRAINS},     {"sharing", SIM_OPTION_SHARING},
-    {"strict", SIM_OPTION_STRICT},     {"staged", SIM_OPTION_STAGED},
-    {"database", SIM_OPTION_DATABASE}, {"none", 0},
+    {"shipped", SIM_OPTIONS_SHIPPED},
+    {"catch-up", SIM_OPTION_CATCH_UP},
+    {"redo", SIM_OPTION_REDO},
+    {"queues", SIM_OPTION_QUEUES},
+    {"aside", SIM_OPTION_ASIDE},
+    {"newest", SIM_OPTION_NEWEST},
+    {"dials", SIM_OPTION_DIALS},
+    {"cold", SIM_OPTION_COLD},
+    {"closed", SIM_OPTION_CLOSED},
+    {"standbys", SIM_OPTION_STANDBYS},
+    {"drains", SIM_OPTION_DRAINS},
+    {"sharing", SIM_OPTION_SHARING},
+    {"strict", SIM_OPTION_STRICT},
+    {"staged", SIM_OPTION_STAGED},
+    {"database", SIM_OPTION_DATABASE},
+    {"fence", SIM_OPTION_FENCE},
+    {"none", 0},
 };
 
 static bool is_pinned;
@@ -84,6 +93,7 @@ static uint32_t draw(const struct sim_plan *plan) {
     options |= sim_chance(&rng, 20) ? SIM_OPTION_STANDBYS : 0;
     options |= sim_chance(&rng, plan->homes || plan->grants ? 40 : 5) ? SIM_OPTION_DRAINS : 0;
     options |= sim_chance(&rng, 30) ? SIM_OPTION_STAGED : 0;
+    options |= sim_chance(&rng, 50) ? SIM_OPTION_FENCE : 0;
     return options;
 }
 
@@ -116,6 +126,9 @@ void sim_options_add(struct sim_plan *plan, uint32_t offered) {
     plan->cold |= (options & SIM_OPTION_COLD) != 0;
     plan->has_closed_address |= (options & SIM_OPTION_CLOSED) != 0;
     plan->is_staged = (options & SIM_OPTION_STAGED) != 0;
+    if ((options & SIM_OPTION_FENCE) != 0) {
+        plan->fence_after_ms = 2000 + (uint32_t)(plan->seed % 3) * 500;
+    }
     if ((options & SIM_OPTION_STANDBYS) != 0) {
         add_standbys(plan);
     }

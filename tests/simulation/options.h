@@ -23,6 +23,7 @@ enum sim_option {
     SIM_OPTION_STRICT = 1 << 11,   /* never drawn: the run tolerates no expected failure */
     SIM_OPTION_STAGED = 1 << 12,   /* one region is isolated from the start, as in a staged launch (launches.c) */
     SIM_OPTION_DATABASE = 1 << 13, /* never drawn: regions without standbys have a database server too (witness.c) */
+    SIM_OPTION_FENCE = 1 << 14,    /* the nodes have GS_FENCE_AFTER (isolation_checks.h) */
     SIM_OPTIONS_UNDRAWN = SIM_OPTION_SHARING | SIM_OPTION_STRICT | SIM_OPTION_DATABASE,
     /* The options that suit a test with its own faults and operator. */
     SIM_OPTIONS_PASSIVE = SIM_OPTIONS_SHIPPED | SIM_OPTION_COLD | SIM_OPTION_CLOSED

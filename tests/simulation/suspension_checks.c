@@ -30,7 +30,7 @@ static bool same_key(const gs_public_key *a, const gs_public_key *b) {
 
 bool sim_is_fenced(const struct sim_world *world, const struct gs_core *core) {
     const struct gs_peer_lease *lease = &core->closings->lease;
-    return gs_peer_lease_is_fenced(core) || (lease->declared_ms > 0 && lease->granted.until_mono_ms <= world->now_ms);
+    return gs_peer_lease_has_lapsed(core) || (lease->declared_ms > 0 && lease->granted.until_mono_ms <= world->now_ms);
 }
 
 static bool lacks_period(const struct sim_world *world, uint32_t node, const struct gs_core *other) {

@@ -13,7 +13,7 @@
 
 #include "tests/simulation/world.h"
 
-/* True if the core is fenced at present. The clock of a frozen core is that of its last step. */
+/* True if the core's lease has lapsed at present. The clock of a frozen core is that of its last step. */
 bool sim_is_fenced(const struct sim_world *world, const struct gs_core *core);
 /* True if the node has declared no period, and another node is closing its incarnation `life` in a suspension. The node
  * then uses homes and rights that are no longer its own. */

@@ -160,7 +160,7 @@ const struct sim_play_request *sim_play_send(struct sim_world *world, uint32_t n
         abort();
     }
     struct sim_play_request *request = &world->play->requests[number];
-    *request = (struct sim_play_request){.kind = kind, .node = node};
+    *request = (struct sim_play_request){.kind = kind, .node = node, .sent_ms = world->now_ms};
     if (world->nodes[node].core == NULL) {
         return request;
     }
@@ -233,6 +233,9 @@ bool sim_play_answered(struct sim_world *world, const struct gs_command *command
         if (request->kind > SIM_PLAY_REWARD) {
             sim_check_fence(world, request->node, result);
         }
+    }
+    if (request->kind > SIM_PLAY_REWARD) {
+        sim_check_stopped(world, request->node, request->sent_ms, request->outcome == SIM_PLAY_ACKNOWLEDGED);
     }
     return true;
 }

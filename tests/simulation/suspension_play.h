@@ -3,6 +3,7 @@
 #ifndef GS_TESTS_SIMULATION_SUSPENSION_PLAY_H
 #define GS_TESTS_SIMULATION_SUSPENSION_PLAY_H
 
+#include "tests/simulation/isolation_checks.h"
 #include "tests/simulation/world.h"
 
 #define SIM_ALARM "alarm" /* the action that sets a timer, and that the timer runs */
@@ -29,7 +30,7 @@ struct sim_play_request {
     enum { SIM_PLAY_UNCERTAIN, SIM_PLAY_ACKNOWLEDGED, SIM_PLAY_REJECTED } outcome;
     struct gs_head event; /* if it is acknowledged */
     int error;            /* if it is rejected */
-    uint64_t ended_ms;
+    uint64_t sent_ms, ended_ms;
     char why[GS_PROBLEM_DETAIL_MAX];
 };
 
@@ -40,6 +41,7 @@ struct sim_play {
     uint32_t deadline_ms;                             /* of each request, or 0 */
     uint64_t disk_lost_ms[SIM_SUSPENSION_NODES];      /* when each node last returned without its disk, or 0 */
     struct gs_vector delivered[SIM_SUSPENSION_NODES]; /* owned; what each node's worker has received (workers.h) */
+    struct sim_contacts contacts;
 };
 
 /* Defines the types and the action at node 0, and waits until all regions have confirmed them. */

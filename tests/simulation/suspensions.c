@@ -162,6 +162,7 @@ void sim_suspensions_pass(struct sim_world *world, uint64_t ms) {
         }
         sim_run(world, step_ms);
         sim_workers_take(world);
+        sim_isolation_watch(world);
     }
 }
 

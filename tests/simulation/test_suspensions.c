@@ -12,6 +12,7 @@
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
 #include "tests/simulation/losses.h"
+#include "tests/simulation/standbys.h"
 #include "tests/simulation/suspension_play.h"
 #include "tests/simulation/suspensions.h"
 
@@ -23,32 +24,55 @@
 #include <sodium.h>
 
 enum { HEIR, VOTER, VICTIM, NODES };
-enum { PERIOD_MS = 5000, SILENT_MS = 3000, SPREAD_MS = 300, PATIENCE_MS = 20000 };
+enum { PERIOD_MS = 5000, SILENT_MS = 3000, FENCE_MS = 3000, SPREAD_MS = 300, PATIENCE_MS = 20000 };
 
-static struct sim_world *open_world(uint32_t period_ms, uint64_t retention_ms, bool is_slow) {
-    const struct sim_plan plan = {.seed = 1,
-                                  .has_default_delays = is_slow,
-                                  .nodes = NODES,
-                                  .delay_ms_max = 5,
-                                  .disk_ms_max = 2,
-                                  .suspensions = true,
-                                  .homes = true,
-                                  .rights = true,
-                                  .catches_up = true,
-                                  .wiped_disks = true,
-                                  .restored_disks = true,
-                                  .asides = true,
-                                  .retention_ms = retention_ms,
-                                  .tells = getenv("SIM_DUMP") != NULL,
-                                  .suspend_after_ms = {period_ms, period_ms, period_ms},
-                                  .settle_ms = PATIENCE_MS,
-                                  .scripts = &gs_script_calls};
+static struct sim_plan make_plan(uint32_t period_ms, uint64_t retention_ms, bool is_slow) {
+    return (struct sim_plan){.seed = 1,
+                             .has_default_delays = is_slow,
+                             .nodes = NODES,
+                             .delay_ms_max = 5,
+                             .disk_ms_max = 2,
+                             .suspensions = true,
+                             .homes = true,
+                             .rights = true,
+                             .catches_up = true,
+                             .wiped_disks = true,
+                             .restored_disks = true,
+                             .asides = true,
+                             .retention_ms = retention_ms,
+                             .tells = getenv("SIM_DUMP") != NULL,
+                             .suspend_after_ms = {period_ms, period_ms, period_ms},
+                             .settle_ms = PATIENCE_MS,
+                             .scripts = &gs_script_calls};
+}
+
+static struct sim_world *open_plan(const struct sim_plan *plan) {
     struct sim_world *world = calloc(1, sizeof *world);
     assert_non_null(world);
-    sim_world_open(world, &plan);
+    sim_world_open(world, plan);
     sim_suspensions_begin(world);
     assert_string_equal(world->failure, "");
     return world;
+}
+
+static struct sim_world *open_world(uint32_t period_ms, uint64_t retention_ms, bool is_slow) {
+    const struct sim_plan plan = make_plan(period_ms, retention_ms, is_slow);
+    return open_plan(&plan);
+}
+
+static struct sim_world *open_early_fences(uint32_t nodes, uint32_t period_ms) {
+    struct sim_plan plan = make_plan(period_ms, 0, false);
+    plan.nodes = nodes;
+    plan.suspend_after_ms[NODES] = period_ms;
+    plan.fence_after_ms = FENCE_MS;
+    plan.standbys = true;
+    return open_plan(&plan);
+}
+
+/* The settings of deploy/production.env. */
+static int open_as_in_production(void **state) {
+    *state = open_early_fences(NODES, 20000);
+    return 0;
 }
 
 static int open_with_leases(void **state) {
@@ -673,11 +697,122 @@ static void test_a_proposer_is_replaced_before_the_hold(void **state) {
     finish(world);
 }
 
+/* GS_FENCE_AFTER. The checks `stopped` and `spared` apply throughout. */
+
+/* Each of the victim's purchases must succeed. */
+static void sell_for(struct sim_world *world, uint64_t ms) {
+    for (const uint64_t end_ms = world->now_ms + ms; world->now_ms < end_ms; sim_suspensions_pass(world, SPREAD_MS)) {
+        (void)write_at(world, VICTIM, SIM_PLAY_LEVEL_UP);
+    }
+    assert_string_equal(world->failure, "");
+}
+
+static void assert_stopped(struct sim_world *world) {
+    assert_int_equal(request(world, VICTIM, SIM_PLAY_LEVEL_UP)->error, GS_EDRAINING);
+    assert_int_equal(request(world, VICTIM, SIM_PLAY_SPEND)->error, GS_EDRAINING);
+    assert_true(gs_peer_lease_is_held(core_of(world, VICTIM)));
+}
+
+static void test_a_cut_stops_sales_long_before_the_lease_expires(void **state) {
+    static const enum sim_failure failures[] = {SIM_ISOLATED, SIM_SILENCED, SIM_DEAF, SIM_MUTE};
+    struct sim_world *world = *state;
+    endow(world);
+    for (size_t i = 0; i < sizeof failures / sizeof failures[0]; i++) {
+        sim_suspensions_fail(world, VICTIM, failures[i]);
+        sell_for(world, FENCE_MS - 600);
+        sim_suspensions_pass(world, 700);
+        assert_stopped(world);
+        assert_int_equal(gs_writer_obstacles(core_of(world, VICTIM), GS_WRITER_TIMERS), GS_OBSTACLE_FENCED);
+        assert_int_equal(call(world, VICTIM, SIM_HOME_READ)->outcome, SIM_HOME_SAW);
+        (void)write_at(world, VICTIM, SIM_PLAY_DEPOSIT);
+        sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
+        AWAIT(world, !gs_peer_lease_is_fenced(core_of(world, VICTIM)))
+        sell_for(world, 2000);
+    }
+    finish(world);
+    assert_int_equal(gs_suspensions_held_count(core_of(world, HEIR)), 0);
+}
+
+static void test_a_write_that_was_accepted_before_the_stop_is_acknowledged(void **state) {
+    struct sim_world *world = *state;
+    endow(world);
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    sim_suspensions_pass(world, FENCE_MS - 1000);
+    world->nodes[VICTIM].slow_disk_ms = 2000;
+    assert_int_equal(request(world, VICTIM, SIM_PLAY_LEVEL_UP)->outcome, SIM_PLAY_ACKNOWLEDGED);
+    world->nodes[VICTIM].slow_disk_ms = 0;
+    assert_stopped(world);
+    finish(world);
+}
+
+static void test_one_failed_link_or_takeover_stops_nobody(void **state) {
+    struct sim_world *world = *state;
+    endow(world);
+    sim_suspensions_fail(world, VICTIM, SIM_HALF_CUT);
+    sell_for(world, 3 * FENCE_MS);
+    sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
+    sim_suspensions_fail(world, VOTER, SIM_FROZEN); /* until its standby notices */
+    sell_for(world, 2 * FENCE_MS);
+    sim_suspensions_recover(world, VOTER, SIM_SAME_DISK);
+    sim_standby_take_over(world, &world->nodes[VOTER]);
+    sell_for(world, 2 * FENCE_MS);
+    finish(world);
+}
+
+static void test_peers_without_stores_stop_nobody_but_absent_ones_do(void **state) {
+    struct sim_world *world = *state;
+    endow(world);
+    world->nodes[HEIR].slow_disk_ms = 2 * FENCE_MS;
+    sim_suspensions_fail(world, VOTER, SIM_STORELESS);
+    sell_for(world, 3 * FENCE_MS);
+    world->nodes[HEIR].slow_disk_ms = 0;
+    sim_suspensions_fail(world, HEIR, SIM_KILLED);
+    sell_for(world, FENCE_MS + 1000);
+    sim_suspensions_fail(world, VOTER, SIM_KILLED);
+    sim_suspensions_pass(world, FENCE_MS + 100);
+    assert_stopped(world);
+    finish(world);
+}
+
+/* The request precedes the messages that have waited in the sockets. */
+static void test_a_stall_of_the_region_itself_is_no_cut(void **state) {
+    struct sim_world *world = *state;
+    endow(world);
+    sim_suspensions_fail(world, VICTIM, SIM_FROZEN);
+    sim_suspensions_pass(world, 2 * FENCE_MS);
+    sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
+    sell_for(world, FENCE_MS);
+    finish(world);
+}
+
+/* With four regions, the others can readmit the suspended one without the victim, and then suspend the victim. */
+static void test_a_region_that_nobody_can_suspend_does_not_stop(void **state) {
+    static const struct {
+        uint32_t nodes, period_ms;
+        bool suspends_voter, stops;
+    } cases[] = {{3, 0, false, false}, {3, 10000, true, false}, {4, 10000, true, true}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct sim_world *world = *state = open_early_fences(cases[i].nodes, cases[i].period_ms);
+        endow(world);
+        if (cases[i].suspends_voter) {
+            sim_suspensions_fail(world, VOTER, SIM_KILLED);
+            assert_true(sim_suspensions_await(world, VOTER, SIM_CLOSED));
+            sim_suspensions_pass(world, SPREAD_MS);
+        }
+        sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+        sim_suspensions_pass(world, 2 * FENCE_MS);
+        assert_int_equal(request(world, VICTIM, SIM_PLAY_LEVEL_UP)->error, cases[i].stops ? GS_EDRAINING : 0);
+        finish(world);
+        (void)close_world(state);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
 #define WITH_LEASES(test) cmocka_unit_test_setup_teardown(test, open_with_leases, close_world)
 #define WITH_RETENTION(test) cmocka_unit_test_setup_teardown(test, open_with_retention, close_world)
 #define WITH_SLOW_CLOSINGS(test) cmocka_unit_test_setup_teardown(test, open_with_slow_closings, close_world)
+#define AS_IN_PRODUCTION(test) cmocka_unit_test_setup_teardown(test, open_as_in_production, close_world)
 #define BY_HAND(test) cmocka_unit_test_setup_teardown(test, open_without_leases, close_world)
         WITH_LEASES(test_an_isolated_region_is_fenced_and_lists_its_last_writes),
         WITH_LEASES(test_a_commit_that_outlasts_the_lease_is_not_acknowledged),
@@ -707,6 +842,12 @@ int main(void) {
         WITH_SLOW_CLOSINGS(test_a_proposer_is_replaced_before_the_hold),
         BY_HAND(test_a_closing_discards_a_batch_from_the_future),
         BY_HAND(test_a_region_is_ready_only_after_it_has_caught_up),
+        AS_IN_PRODUCTION(test_a_cut_stops_sales_long_before_the_lease_expires),
+        AS_IN_PRODUCTION(test_a_write_that_was_accepted_before_the_stop_is_acknowledged),
+        AS_IN_PRODUCTION(test_one_failed_link_or_takeover_stops_nobody),
+        AS_IN_PRODUCTION(test_peers_without_stores_stop_nobody_but_absent_ones_do),
+        AS_IN_PRODUCTION(test_a_stall_of_the_region_itself_is_no_cut),
+        cmocka_unit_test(test_a_region_that_nobody_can_suspend_does_not_stop),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

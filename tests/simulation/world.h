@@ -88,6 +88,7 @@ struct sim_plan {
     bool has_default_delays; /* closings and acknowledgments take as long as with the program's default settings */
     struct gs_shard shard;   /* of a successor (splits.h); otherwise zeroed */
     uint32_t suspend_after_ms[SIM_SUSPENSION_NODES]; /* the setting of each node */
+    uint32_t fence_after_ms;                         /* the setting of all nodes */
     uint64_t chaos_ms;
     uint64_t settle_ms;
     const struct gs_script_calls *scripts; /* NULL: the nodes run no checks or actions */

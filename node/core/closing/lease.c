@@ -2,6 +2,7 @@
 
 #include "node/base/assertion.h"
 #include "node/core/closing/earlier_votes.h"
+#include "node/core/closing/isolation.h"
 #include "node/core/closing/private.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/log/congestion.h"
@@ -92,15 +93,29 @@ bool gs_peer_lease_is_suspended(const struct gs_core *core) {
            (core->closings->open_suspension_count > 0 && gs_suspension_holds(core, &core->config.keys.public_key));
 }
 
-bool gs_peer_lease_is_fenced(const struct gs_core *core) {
+bool gs_peer_lease_has_lapsed(const struct gs_core *core) {
     const struct gs_peer_lease *lease = &core->closings->lease;
     return (lease->declared_ms > 0 && !lease->is_lifted && !gs_peer_lease_is_held(core)) ||
            gs_peer_lease_is_suspended(core);
 }
 
+bool gs_peer_lease_is_fenced(const struct gs_core *core) {
+    return gs_peer_lease_has_lapsed(core) || (gs_isolation_holds(core) && !core->closings->lease.is_lifted);
+}
+
+bool gs_peer_lease_is_lifted(const struct gs_core *core) {
+    const struct gs_peer_lease *lease = &core->closings->lease;
+    return lease->is_lifted && lease->declared_ms > 0;
+}
+
+const char *gs_peer_lease_explain_silence(const struct gs_core *core) {
+    return gs_peer_lease_has_lapsed(core) ? "no other region has confirmed its log lately"
+                                          : "no other region has responded within GS_FENCE_AFTER";
+}
+
 void gs_peer_lease_lift_fence(struct gs_core *core) {
     GS_ASSERT(!gs_peer_lease_is_suspended(core));
-    core->closings->lease.is_lifted = !gs_peer_lease_is_held(core);
+    core->closings->lease.is_lifted = !gs_peer_lease_is_held(core) || gs_isolation_holds(core);
 }
 
 int gs_peer_lease_refuse(struct gs_core *core, struct gs_problem *problem) {
@@ -116,7 +131,7 @@ int gs_peer_lease_refuse(struct gs_core *core, struct gs_problem *problem) {
                           "counter or change a definition to another region",
                           gs_suspension_holds(core, &core->config.keys.public_key)
                               ? "the other regions have suspended it"
-                              : "no other region has confirmed its log lately");
+                              : gs_peer_lease_explain_silence(core));
 }
 
 uint64_t gs_peer_lease_refused_count(const struct gs_core *core) {
@@ -148,7 +163,7 @@ bool gs_peer_lease_is_needed(const struct gs_core *core, const struct gs_command
  * that has lost its disk stores events beyond the final one until it has caught up. */
 void gs_peer_lease_check_response(const struct gs_core *core, struct gs_command *command) {
     const struct gs_lease_word *granted = &core->closings->lease.granted;
-    if (command->error != 0 || !gs_peer_lease_is_fenced(core)) {
+    if (command->error != 0 || !gs_peer_lease_has_lapsed(core)) {
         return;
     }
     const bool is_needed = gs_peer_lease_is_needed(core, command);
@@ -288,6 +303,7 @@ int gs_peer_lease_tick(struct gs_core *core, struct gs_update *update) {
     }
     read_declaration(core);
     report_lags(core);
+    gs_isolation_tick(core);
     lease->ask_mono_ms = core->mono_ms + (duration_ms(core) == 0 || gs_peer_lease_is_held(core) ? RENEW_MS : RETRY_MS);
     const struct gs_lease_word word = {.asks = true,
                                        .origin = core->origins.self->origin,

@@ -7,7 +7,10 @@
  *
  * A region without a lease is *fenced*, and so is one that has applied its own suspension. It acknowledges no write
  * that needs a home, spends rights or changes a definition. No write waits for a lease. Safety does not
- * depend on this module, which only limits the acknowledged writes that a suspension can lose. */
+ * depend on this module, which only limits the acknowledged writes that a suspension can lose.
+ *
+ * An isolated region (isolation.h) is fenced too. While its lease lasts, no other region has its homes, so it still
+ * acknowledges the writes that it has accepted, replays them, and serves reads of the newest state. */
 #ifndef GS_NODE_CORE_CLOSING_LEASE_H
 #define GS_NODE_CORE_CLOSING_LEASE_H
 
@@ -38,7 +41,14 @@ uint64_t gs_peer_lease_granted_ms(const struct gs_core *core, const gs_public_ke
 bool gs_peer_lease_is_held(const struct gs_core *core);
 /* True if this node has applied its own suspension, which is not over, or waits to return from it (failure.h). */
 bool gs_peer_lease_is_suspended(const struct gs_core *core);
+/* True if this node is fenced for lack of a lease or by its suspension, so that another region may have its homes. */
+bool gs_peer_lease_has_lapsed(const struct gs_core *core);
+/* True in that case, and while this node is isolated. */
 bool gs_peer_lease_is_fenced(const struct gs_core *core);
+/* True while gs_peer_lease_lift_fence is in effect. */
+bool gs_peer_lease_is_lifted(const struct gs_core *core);
+/* Returns why a region that is not suspended is fenced, as a static clause that follows "because". */
+const char *gs_peer_lease_explain_silence(const struct gs_core *core);
 /* Lets this node continue without a lease until it is next granted one, or is reloaded. It must not be suspended. */
 void gs_peer_lease_lift_fence(struct gs_core *core);
 /* Sets `problem` to the reason for the fence, and returns GS_EDRAINING, on which clients try another region. */
@@ -47,7 +57,7 @@ int gs_peer_lease_refuse(struct gs_core *core, struct gs_problem *problem);
 bool gs_delta_spends(const struct gs_delta *delta);
 /* True if the return from a suspension would discard one of the command's writes, whatever it changes. */
 bool gs_peer_lease_is_needed(const struct gs_core *core, const struct gs_command *command);
-/* Fails a write command as uncertain if it needed the lease, and this node has been fenced since. */
+/* Fails a write command as uncertain if it needed the lease, and the lease has lapsed since. */
 void gs_peer_lease_check_response(const struct gs_core *core, struct gs_command *command);
 /* Returns the number of requests that the fence has rejected. */
 uint64_t gs_peer_lease_refused_count(const struct gs_core *core);

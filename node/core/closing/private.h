@@ -31,6 +31,13 @@ struct gs_peer_lease {
     bool is_lifted;
 };
 
+/* The state of the module isolation.h. */
+struct gs_isolation {
+    bool is_watching;   /* the setting applied at the last tick */
+    uint64_t silent_ms; /* the time without a response, as of `counted_mono_ms` */
+    uint64_t counted_mono_ms;
+};
+
 /* The state of takeover.c, which walks through all aggregates for the rights of closed origins. */
 struct gs_takeover {
     bool is_due; /* another walk must begin */
@@ -62,6 +69,7 @@ struct gs_closings {
     uint64_t held_commit;        /* the open commit when this core last applied a hold against its own key */
     gs_origin waived_by;         /* the incarnation that an operator has allowed to vote (earlier_votes.h), or zeros */
     struct gs_peer_lease lease;
+    struct gs_isolation isolation;
     struct gs_failure failure;
     uint64_t notice_mono_ms; /* when this node repeats the notice of its failure, or 0 if it has none */
     bool has_failed_probe;

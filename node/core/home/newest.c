@@ -101,7 +101,7 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
         gs_home_step_of(core, command->request.read.keys[0].aggregate_type) < GS_HOME_STOPS) {
         return false;
     }
-    if (gs_peer_lease_is_fenced(core)) {
+    if (gs_peer_lease_has_lapsed(core)) {
         command->error = gs_peer_lease_refuse(core, &command->problem);
         *ret_error = gs_update_answer(update, command);
         return true;
@@ -184,7 +184,7 @@ static int respond(struct gs_core *core, struct gs_peer_state *peer, const struc
 int gs_home_head_word(struct gs_core *core, struct gs_peer_state *peer, const struct gs_head_word *word,
                       struct gs_update *update) {
     if (word->asks) {
-        bool responds = gs_homes_may_decide(core) && last_written(core) > 0 && !gs_peer_lease_is_fenced(core);
+        bool responds = gs_homes_may_decide(core) && last_written(core) > 0 && !gs_peer_lease_has_lapsed(core);
         return responds ? respond(core, peer, word, update) : 0;
     }
     for (struct gs_command *command = gs_waits_first(core, GS_LINE_REGIONS); command != NULL;

@@ -7,6 +7,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/closing/dismissal.h"
 #include "node/core/closing/failure.h"
+#include "node/core/closing/isolation.h"
 #include "node/core/compare/compare.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
@@ -435,6 +436,7 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
     case GS_MESSAGE_PONG:
         peer->acked_mono_ms = core->mono_ms;
         peer->round_trip_ms = gs_clocks_round_trip(core, message->time_ms);
+        gs_isolation_note_pong(core, &peer->key);
         gs_paths_note_pong(core, peer);
         break;
     }

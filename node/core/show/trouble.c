@@ -182,8 +182,7 @@ static void add_suspension(struct list *list) {
 static void add_fence(struct list *list) {
     const struct gs_core *core = list->core;
     const bool is_fenced = gs_peer_lease_is_fenced(core);
-    if (core->mode.catching_up || gs_failure_is_waiting(core) ||
-        (!is_fenced && (gs_peer_lease_period_ms(core) == 0 || gs_peer_lease_is_held(core)))) {
+    if (core->mode.catching_up || gs_failure_is_waiting(core) || (!is_fenced && !gs_peer_lease_is_lifted(core))) {
         return;
     }
     struct gs_trouble *trouble = is_fenced ? add(list, "fenced", "") : add(list, "unfenced", "");
@@ -196,7 +195,7 @@ static void add_fence(struct list *list) {
         DETAIL(trouble,
                "this region is fenced, because %s: it rejects definitions and writes that need a home or "
                "rights, and its timers wait; reads and other writes continue",
-               is_suspended ? "it is suspended" : "no other region has confirmed its log lately");
+               is_suspended ? "it is suspended" : gs_peer_lease_explain_silence(core));
         REMEDY(trouble, is_suspended ? "wait: the fence ends when this region has returned"
                                      : "start or reconnect another region; run globalstate unfence only if all others "
                                        "are down, because it loses writes if they are running");

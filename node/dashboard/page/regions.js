@@ -96,7 +96,7 @@ export function verdict(cluster, conditions) {
   const { suspension } = cluster;
   if (cluster.fenced && suspension?.region !== cluster.region) {
     return { level: "away", title: `${cluster.region} is fenced`,
-      text: "No other region has confirmed its log lately, so it rejects writes that need a home or rights, and its timers wait. Reads and other writes continue." };
+      text: "No other region has responded or confirmed its log lately, so it rejects writes that need a home or rights, and its timers wait. Reads and other writes continue." };
   }
   // A further failure matters more than the suspension.
   if (suspension && [...away.map((peer) => peer.region), ...homes].every((region) => region === suspension.region)) return suspended(suspension);

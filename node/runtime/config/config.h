@@ -15,7 +15,7 @@
 
 enum { GS_SEEDS_MAX = 63, GS_ADVICE_SIZE = 900 };
 
-enum { GS_SUSPEND_AFTER_MIN_MS = 5000 };
+enum { GS_SUSPEND_AFTER_MIN_MS = 5000, GS_FENCE_AFTER_MIN_MS = 2000 };
 
 struct gs_serve_config {
     struct gs_arena arena; /* holds the strings */
@@ -103,6 +103,7 @@ struct gs_serve_config {
     bool awaits_peer, accepts_lost_keys, runs_timers, detects_violations, reports_lost_tokens, limits_work;
     uint64_t close_after_ms;   /* 0: never */
     uint64_t suspend_after_ms; /* 0: never */
+    uint64_t fence_after_ms;   /* 0: only when the peer lease expires */
     uint64_t verify_interval_ms;
     uint64_t bootstrap_events, bootstrap_rate;
     const char **suspicions;     /* for gs_serve_config_warn: one entry for each setting, usually NULL */

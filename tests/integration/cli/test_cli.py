@@ -257,7 +257,7 @@ class Settings(Cli):
                  ("GS_SYNC_INTERVAL", "0"), ("GS_HTTP_THREADS", "many"), ("GS_HTTP_THREADS", "99999999999999999999"),
                  ("GS_AUTH", "maybe"), ("GS_SEEDS", "nowhere"), ("GS_START_WAIT", "1.5"),
                  ("GS_HTTP_LOG", "loud"), ("GS_SCHEDULING", "fast"), ("GS_SUSPEND_AFTER", "1"),
-                 ("GS_SUSPEND_AFTER", "4999"), ("GS_SUSPEND_AFTER", "86400001")]
+                 ("GS_SUSPEND_AFTER", "4999"), ("GS_SUSPEND_AFTER", "86400001"), ("GS_FENCE_AFTER", "1999")]
         for name, value in cases:
             done = self.serve(**{name: value})
             self.assertNotEqual(done.returncode, 0)

@@ -320,6 +320,35 @@ class Fence(Case):
         self.network.cut_all()
         condition(ap, "fenced")
 
+    def test_a_cut_off_region_stops_before_its_lease_expires(self) -> None:
+        self.begin(GS_SUSPEND_AFTER="3600000", GS_FENCE_AFTER="2000")
+        ap = self.ap
+        self.assertLess(ap.call_linked("PUT", "/actions/gift", {"source": ACTIONS["gift"]}, PATIENT).status, 300)
+        write(ap, "purse/ada", op("create", "/gold", type="bounded_counter", initial=10))
+        gift = ("POST", "/actions/gift", {"id": "ada"}, {**PATIENT, "Idempotency-Key": "stored"})
+        self.assertEqual(ap.call_linked(*gift).status, 200)
+        self.network.cut_all()
+        self.assertIn("GS_FENCE_AFTER", condition(ap, "fenced")["detail"])
+        for answer in (ap.patch("hero/ada", increment("/gifts")), ap.patch("purse/ada", increment("/gold", -1))):
+            self.assertEqual((answer.status, answer.json["code"], answer.headers.get("causal-token")),
+                             (503, "draining", None))
+            self.assertIn("GS_FENCE_AFTER", answer.json["detail"])
+        self.assertEqual(ap.call(*gift).status, 200)
+        self.assertEqual(ap.call("GET", "/state/hero/ada?newest=true").json["state"], {"gifts": 1})
+        self.assertEqual(ap.write("purse/ada", increment("/gold")).json["state"], {"gold": 11})
+        self.assertEqual([ap.status()["fenced"], ap.metric("gs_fenced")], [True, 1])
+        self.assertEqual(ap.call("GET", "/health/ready?players=true").status, 503)
+        self.assertRegex(ap.log(), '"event":"fenced".*GS_FENCE_AFTER')
+
+        self.assertEqual(ap.call("POST", "/cluster/unfence").json, {"wasFenced": True})
+        ap.write("hero/ada", increment("/gifts"))
+        condition(ap, "unfenced")
+        self.network.link(EU, AP).heal()
+        wait_for("a peer responds", lambda: not {"fenced", "unfenced"} & set(conditions(ap)))
+        self.assertEqual(write(ap, "hero/ada", increment("/gifts")), {"gifts": 3})
+        self.network.cut_all()
+        condition(ap, "fenced")
+
 
 class FailedStore(Case):
     def test_a_region_with_a_locked_store_is_suspended_and_returns(self) -> None:
