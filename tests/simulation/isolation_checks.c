@@ -8,7 +8,7 @@
 
 enum {
     ROUND_MS = 800,  /* the interval of pings, a round trip, and the interval of the watch */
-    TRANSIT_MS = 200 /* a response that has left arrives within this time */
+    TRANSIT_MS = 400 /* the way of a response that has left, and the round trip that extends the period */
 };
 
 /* A frozen process responds to earlier pings when it resumes. */
@@ -20,7 +20,7 @@ static bool may_respond(struct sim_world *world, uint32_t peer, uint32_t node) {
 
 static bool works(struct sim_world *world, uint32_t node, uint32_t peer) {
     const struct sim_link *link = sim_link_between(world, node, peer);
-    return link->up && !link->cut[0] && !link->cut[1] && sim_play_reaches(world, node) &&
+    return link->up && !link->cut[0] && !link->cut[1] && link->slow_ms == 0 && sim_play_reaches(world, node) &&
            sim_play_reaches(world, peer) && !sim_replaced_has_link(&world->nodes[node], link->id) &&
            !sim_replaced_has_link(&world->nodes[peer], link->id);
 }
@@ -34,7 +34,9 @@ static bool needs_no_response(const struct sim_world *world, const struct sim_no
 static void update_contacts(struct sim_world *world, uint32_t node) {
     struct sim_contacts *contacts = &world->play->contacts;
     bool is_possible = needs_no_response(world, &world->nodes[node]);
+    bool is_late = false; /* a response that a frozen process has delayed can double the period */
     for (uint32_t peer = 0; peer < world->plan.nodes; peer++) {
+        is_late = is_late || world->nodes[peer].paused_until_ms >= world->now_ms;
         if (peer == node) {
             continue;
         }
@@ -47,7 +49,10 @@ static void update_contacts(struct sim_world *world, uint32_t node) {
         }
         is_possible = is_possible || may_respond(world, peer, node);
     }
-    contacts->possible_ms[node] = is_possible ? world->now_ms : contacts->possible_ms[node];
+    const uint64_t possible_ms = world->now_ms + (is_late ? world->plan.fence_after_ms : 0);
+    if (is_possible && possible_ms > contacts->possible_ms[node]) {
+        contacts->possible_ms[node] = possible_ms;
+    }
 }
 
 void sim_isolation_watch(struct sim_world *world) {

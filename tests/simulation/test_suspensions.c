@@ -774,6 +774,18 @@ static void test_peers_without_stores_stop_nobody_but_absent_ones_do(void **stat
     finish(world);
 }
 
+/* The second increase leaves a gap of more than the period between two responses. */
+static void test_congested_links_stop_nobody(void **state) {
+    static const uint32_t delays_ms[] = {1200, 1200 + FENCE_MS + 100, 0};
+    struct sim_world *world = *state;
+    endow(world);
+    for (size_t i = 0; i < sizeof delays_ms / sizeof delays_ms[0]; i++) {
+        sim_link_between(world, VICTIM, HEIR)->slow_ms = sim_link_between(world, VICTIM, VOTER)->slow_ms = delays_ms[i];
+        sell_for(world, 2 * FENCE_MS);
+    }
+    finish(world);
+}
+
 /* The request precedes the messages that have waited in the sockets. */
 static void test_a_stall_of_the_region_itself_is_no_cut(void **state) {
     struct sim_world *world = *state;
@@ -846,6 +858,7 @@ int main(void) {
         AS_IN_PRODUCTION(test_a_write_that_was_accepted_before_the_stop_is_acknowledged),
         AS_IN_PRODUCTION(test_one_failed_link_or_takeover_stops_nobody),
         AS_IN_PRODUCTION(test_peers_without_stores_stop_nobody_but_absent_ones_do),
+        AS_IN_PRODUCTION(test_congested_links_stop_nobody),
         AS_IN_PRODUCTION(test_a_stall_of_the_region_itself_is_no_cut),
         cmocka_unit_test(test_a_region_that_nobody_can_suspend_does_not_stop),
     };

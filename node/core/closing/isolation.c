@@ -10,22 +10,29 @@
 
 enum { STALL_MS = 1000 }; /* the most that the time between two ticks counts */
 
-static uint64_t silence_ms(const struct gs_core *core) {
+static uint64_t left_ms(const struct gs_core *core) {
     const struct gs_isolation *isolation = &core->closings->isolation;
     const uint64_t passed_ms = core->mono_ms - isolation->counted_mono_ms;
-    return isolation->silent_ms + (passed_ms < STALL_MS ? passed_ms : STALL_MS);
+    const uint64_t counted_ms = passed_ms < STALL_MS ? passed_ms : STALL_MS;
+    return isolation->left_ms > counted_ms ? isolation->left_ms - counted_ms : 0;
 }
 
 bool gs_isolation_holds(const struct gs_core *core) {
-    return core->closings->isolation.is_watching && silence_ms(core) >= core->config.fence_after_ms;
+    return core->closings->isolation.is_watching && left_ms(core) == 0;
 }
 
 /* The voters may not trust a new key yet, so they could suspend this region while it reaches only that key. */
-void gs_isolation_note_pong(struct gs_core *core, const gs_public_key *key) {
+void gs_isolation_note_pong(struct gs_core *core, const struct gs_peer_state *peer) {
     struct gs_isolation *isolation = &core->closings->isolation;
-    const struct gs_trust_entry *trusted = isolation->is_watching ? gs_trust_find_key(core->config.trust, key) : NULL;
-    if (trusted != NULL && gs_stable_counts(core, trusted) && gs_joining_has_written(core, key)) {
-        isolation->silent_ms = 0;
+    const struct gs_trust_entry *trusted =
+        isolation->is_watching ? gs_trust_find_key(core->config.trust, &peer->key) : NULL;
+    if (trusted == NULL || !gs_stable_counts(core, trusted) || !gs_joining_has_written(core, &peer->key)) {
+        return;
+    }
+    const uint64_t period_ms = core->config.fence_after_ms;
+    const uint64_t wait_ms = period_ms + (peer->round_trip_ms < period_ms ? peer->round_trip_ms : period_ms);
+    if (wait_ms > left_ms(core)) {
+        isolation->left_ms = wait_ms;
         isolation->counted_mono_ms = core->mono_ms;
     }
 }
@@ -54,9 +61,9 @@ static bool can_be_suspended(const struct gs_core *core) {
 
 void gs_isolation_tick(struct gs_core *core) {
     struct gs_isolation *isolation = &core->closings->isolation;
-    const uint64_t silent_ms = isolation->is_watching ? silence_ms(core) : 0;
+    const uint64_t wait_ms = isolation->is_watching ? left_ms(core) : core->config.fence_after_ms;
     *isolation = (struct gs_isolation){.is_watching = core->config.fence_after_ms > 0 && can_be_suspended(core),
-                                       .silent_ms = silent_ms,
+                                       .left_ms = wait_ms,
                                        .counted_mono_ms = core->mono_ms};
     for (uint32_t i = 0; isolation->is_watching && i < gs_relay_peer_count(core); i++) {
         gs_relay_peer_at(core, i)->is_ping_due = true;

@@ -33,8 +33,8 @@ struct gs_peer_lease {
 
 /* The state of the module isolation.h. */
 struct gs_isolation {
-    bool is_watching;   /* the setting applied at the last tick */
-    uint64_t silent_ms; /* the time without a response, as of `counted_mono_ms` */
+    bool is_watching; /* the setting applied at the last tick */
+    uint64_t left_ms; /* until the region is isolated, as of `counted_mono_ms` */
     uint64_t counted_mono_ms;
 };
 

@@ -436,7 +436,7 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
     case GS_MESSAGE_PONG:
         peer->acked_mono_ms = core->mono_ms;
         peer->round_trip_ms = gs_clocks_round_trip(core, message->time_ms);
-        gs_isolation_note_pong(core, &peer->key);
+        gs_isolation_note_pong(core, peer);
         gs_paths_note_pong(core, peer);
         break;
     }
