@@ -110,6 +110,9 @@ test('simulation-rotated-key', simulate, args: ['--chains', '--options', 'shippe
 # A checkpoint stores a version of a state again, and the node then returns to a rewind point between the two.
 test('simulation-replaced-row', simulate, args: ['--suspensions', '--options', 'shipped,cold,closed', '--first', '927415300039', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# A region is cut off just after another one has returned from its suspension.
+test('simulation-cut-after-a-return', simulate, args: ['--suspensions', '--options', 'shipped,fence', '--first', '1252', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
 # Chains that each need one correction of the product.
 foreach name, seed : {'retired-links': '664', 'fresh-agreement': '1397'}
   test('simulation-chain-' + name, simulate, args: ['--chains', '--options', 'none', '--first', seed, '--seeds', '1'], suite: 'simulation', timeout: 120)

@@ -61,7 +61,10 @@ static bool can_be_suspended(const struct gs_core *core) {
 
 void gs_isolation_tick(struct gs_core *core) {
     struct gs_isolation *isolation = &core->closings->isolation;
-    const uint64_t wait_ms = isolation->is_watching ? left_ms(core) : core->config.fence_after_ms;
+    if (!isolation->is_watching) { /* the setting may have applied since just after the last tick */
+        isolation->left_ms = core->config.fence_after_ms;
+    }
+    const uint64_t wait_ms = left_ms(core);
     *isolation = (struct gs_isolation){.is_watching = core->config.fence_after_ms > 0 && can_be_suspended(core),
                                        .left_ms = wait_ms,
                                        .counted_mono_ms = core->mono_ms};
