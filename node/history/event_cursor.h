@@ -14,6 +14,7 @@
 #define GS_NODE_HISTORY_EVENT_CURSOR_H
 
 #include "node/history/past.h"
+#include "node/store/index/published_ops.h"
 
 /* The caller zeroes a cursor and sets the first three members, which are borrowed. A cursor may be moved in memory. */
 struct gs_event_cursor {
@@ -81,7 +82,10 @@ int gs_event_cursor_version(const struct gs_event_cursor *cursor, const struct g
 int gs_event_cursor_write(const struct gs_event_cursor *cursor, const struct gs_past_filter *filter,
                           struct gs_buffer *out, bool *ret_shown);
 /* Appends the members "aggregateType", "aggregateId", "version" and "vectorClock" of the selected change, and "ops" if
- * they are wanted. */
+ * they are wanted. These are the event's own, without the corrections of node/store/index/published_ops.h. */
 int gs_event_cursor_write_change(const struct gs_event_cursor *cursor, bool ops, struct gs_buffer *out);
+/* Appends the published operations of `change`, which belongs to the current event. */
+int gs_event_cursor_write_ops(const struct gs_event_cursor *cursor, const struct gs_event_change *change,
+                              struct gs_buffer *out, enum gs_correction *ret_correction);
 
 #endif

@@ -82,10 +82,35 @@ static int write_clock(const struct gs_past *past, const struct gs_version_vecto
     return 0;
 }
 
+static int publish(const struct gs_event_cursor *cursor, const struct gs_event_change *change, uint64_t version,
+                   const struct gs_version_vector *vector, struct gs_buffer *out, enum gs_correction *ret_correction) {
+    const struct gs_published_change published = {.reader = cursor->past->reader,
+                                                  .head = &cursor->record->head,
+                                                  .event = cursor->event,
+                                                  .change = change,
+                                                  .version = version,
+                                                  .vector = vector,
+                                                  .merges = gs_past_merges(cursor->past)};
+    return gs_published_ops_write(&published, out, ret_correction);
+}
+
+int gs_event_cursor_write_ops(const struct gs_event_cursor *cursor, const struct gs_event_change *change,
+                              struct gs_buffer *out, enum gs_correction *ret_correction) {
+    struct gs_version_vector vector = {0};
+    uint64_t version = 0;
+    int error = gs_event_cursor_version(cursor, change, &version, &vector);
+    error = error != 0 ? error : publish(cursor, change, version, &vector, out, ret_correction);
+    gs_version_vector_close(&vector);
+    return error;
+}
+
+enum ops { NO_OPS, OWN_OPS, PUBLISHED_OPS };
+
 /* The members of what an event did to one aggregate. */
-static int write_change(const struct gs_event_cursor *cursor, const struct gs_event_change *change, bool ops,
+static int write_change(const struct gs_event_cursor *cursor, const struct gs_event_change *change, enum ops ops,
                         struct gs_buffer *out) {
     const struct gs_past *past = cursor->past;
+    enum gs_correction correction = GS_CORRECTION_NONE;
     struct gs_version_vector vector = {0};
     uint64_t version = 0;
     int error = gs_event_cursor_version(cursor, change, &version, &vector);
@@ -96,19 +121,26 @@ static int write_change(const struct gs_event_cursor *cursor, const struct gs_ev
         error = write_clock(past, &vector, out);
     }
     const struct gs_slice name = gs_delta_name(&change->delta);
-    if (error == 0 && ops && name.length > 0) {
+    if (error == 0 && ops != NO_OPS && name.length > 0) {
         gs_json_slice(out, "once", name);
     }
-    if (error == 0 && ops) {
+    if (error == 0 && ops != NO_OPS) {
         gs_json_name(out, "ops");
         static const struct gs_delta none;
         bool hidden = false;
         for (uint32_t i = 0; i < change->delta.count && !hidden; i++) {
             hidden = gs_past_quotes_erased(past, change->aggregate_type, change->delta.changes[i].value);
         }
-        gs_render_event_ops(gs_past_merges(cursor->past), cursor->event, hidden ? &none : &change->delta, out);
+        if (hidden || ops == OWN_OPS) {
+            gs_render_event_ops(gs_past_merges(past), cursor->event, hidden ? &none : &change->delta, out);
+        } else {
+            error = publish(cursor, change, version, &vector, out, &correction);
+        }
     }
-    if (error == 0 && ops && gs_delta_has_attempts(&change->delta)) {
+    if (correction == GS_CORRECTION_OMITTED) {
+        gs_json_bool(out, "stateOmitted", true);
+    }
+    if (error == 0 && ops != NO_OPS && gs_delta_has_attempts(&change->delta)) {
         gs_json_name(out, "attempts");
         gs_attempts_write_json(&change->delta, out);
     }
@@ -140,7 +172,7 @@ static void write_others(const struct gs_event *event, const struct gs_event_cha
 
 static int write_one(const struct gs_event_cursor *cursor, const struct gs_event_change *only,
                      const struct gs_past_filter *filter, struct gs_buffer *out) {
-    int error = write_change(cursor, only, true, out);
+    int error = write_change(cursor, only, PUBLISHED_OPS, out);
     gs_timers_write_changes(&only->delta, out);
     if (error == 0 && cursor->event->change_count > 1) {
         write_others(cursor->event, only, filter, out);
@@ -150,7 +182,7 @@ static int write_one(const struct gs_event_cursor *cursor, const struct gs_event
 
 int gs_event_cursor_write_change(const struct gs_event_cursor *cursor, bool ops, struct gs_buffer *out) {
     GS_ASSERT(cursor->change != NULL);
-    return write_change(cursor, cursor->change, ops, out);
+    return write_change(cursor, cursor->change, ops ? OWN_OPS : NO_OPS, out);
 }
 
 static int write_several(const struct gs_event_cursor *cursor, const struct gs_past_filter *filter,
@@ -161,7 +193,7 @@ static int write_several(const struct gs_event_cursor *cursor, const struct gs_p
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
         if (shows(filter, &event->changes[i])) {
             gs_json_object(out, NULL);
-            error = write_change(cursor, &event->changes[i], true, out);
+            error = write_change(cursor, &event->changes[i], PUBLISHED_OPS, out);
             gs_timers_write_changes(&event->changes[i].delta, out);
             gs_json_end_object(out);
         }

@@ -5,6 +5,7 @@ past_lib = static_library(
   files(
     'event_cursor.c',
     'event_json.c',
+    'expiry_outcome.c',
     'index_check.c',
     'locate.c',
     'past_oldest.c',

@@ -4,6 +4,7 @@
 #include "node/base/system/queue_delay.h"
 #include "node/history/fed_reader.h"
 #include "node/history/pool_renewal.h"
+#include "node/store/index/published_ops.h"
 #include "node/store/outage.h"
 
 #include <errno.h>
@@ -77,8 +78,14 @@ static int open_reader(const struct gs_history_pool *pool, struct gs_store *stor
     int error = store->methods->open_history(store, ret_reader);
     if (error == 0) {
         (*ret_reader)->erased = pool->erased;
+        (*ret_reader)->revivals = calloc(1, sizeof(struct gs_revival_cache)); /* a reader also works without it */
     }
     return error;
+}
+
+static void close_reader(struct gs_history_reader *reader) {
+    free(reader->revivals);
+    reader->methods->close(reader);
 }
 
 int gs_history_pool_attach(struct gs_history_pool *pool, struct gs_store *store) {
@@ -121,10 +128,10 @@ void gs_history_pool_detach(struct gs_history_pool *pool) {
     pthread_mutex_lock(&pool->lock);
     while (pool->idle_count > 0) {
         struct gs_history_reader *reader = pool->idle[--pool->idle_count];
-        reader->methods->close(reader);
+        close_reader(reader);
     }
     if (pool->follower != NULL && !pool->following) {
-        pool->follower->methods->close(pool->follower);
+        close_reader(pool->follower);
     }
     pool->follower = NULL;
     pool->following = false;
@@ -275,7 +282,7 @@ void gs_history_return(struct gs_history_pool *pool, struct gs_history_reader *r
         pool->idle[pool->idle_count++] = reader;
         pthread_cond_signal(&pool->returned);
     } else {
-        reader->methods->close(reader); /* of a store that is gone */
+        close_reader(reader); /* of a store that is gone */
     }
     pthread_mutex_unlock(&pool->lock);
 }

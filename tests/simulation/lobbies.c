@@ -6,6 +6,7 @@
 #include "node/core/state/cells.h"
 #include "node/history/past.h"
 #include "node/model/event_types.h"
+#include "tests/simulation/expiry_observers.h"
 #include "tests/simulation/homes.h"
 #include "tests/simulation/log_reader.h"
 #include "tests/simulation/return_history.h"
@@ -591,6 +592,8 @@ static void check_lobby(struct sim_lobbies *all, struct lobby *lobby, uint32_t n
     }
     const struct pair pair = read_pair(request->command);
     report(all, request, &pair, find_final_fault(all, lobby, &pair, story));
+    const bool has_all_writes = !story->is_replaced && lobby->ending < IS_DELETED;
+    sim_observe_expiries(all->world, node, type_of(lobby), lobby->id, has_all_writes ? pair.twin : text(""), all->seen);
     if (node == 0 && !all->world->failed) {
         count_situations(all, lobby, &pair, story);
         if (is_revived(&pair, story) && all->world->plan.retention_ms == 0) {

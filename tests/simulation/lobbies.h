@@ -26,6 +26,11 @@ enum sim_situation {
     SIM_SAW_PAUSE,
     SIM_SAW_SUSPENSION,
     SIM_SAW_SNAPSHOT,
+    SIM_SAW_PUBLISHED_STATE, /* an event has shown the whole state to a copy */
+    SIM_SAW_LATE_DELETION,   /* a silent deletion has corrected a copy */
+    SIM_SAW_WITHHELD,        /* a worker has not received a void announcement */
+    SIM_SAW_REINSTATED,      /* a worker has received it after all */
+    SIM_SAW_LATE_FINAL,      /* a final state has included a write that followed the announcement */
     SIM_SITUATIONS
 };
 

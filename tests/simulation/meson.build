@@ -177,7 +177,8 @@ test('simulation-return-law-regressions', test_return_law, args: ['--first', '1'
 
 test_expiry_law = executable(
   'test_expiry_law',
-  files('lobbies.c', 'return_history.c', 'sessions.c', 'test_expiry_law.c'),
+  files('expiry_observers.c', 'lobbies.c', 'return_history.c', 'sessions.c', 'test_expiry_law.c',
+    '../../node/store/index/aggregate_log.c', '../../node/store/index/published_ops.c'),
   link_with: simulation,
   dependencies: [cheap_signatures, core, verdicts, test_batches, cmocka],
   include_directories: root_include,

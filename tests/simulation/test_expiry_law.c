@@ -52,7 +52,12 @@ static const struct {
                                 [SIM_SAW_PAUSED_MERGE] = {"writes during a paused merge", 150},
                                 [SIM_SAW_PAUSE] = {"paused merges", 100},
                                 [SIM_SAW_SUSPENSION] = {"suspensions", 25},
-                                [SIM_SAW_SNAPSHOT] = {"returns through a snapshot", 150}};
+                                [SIM_SAW_SNAPSHOT] = {"returns through a snapshot", 150},
+                                [SIM_SAW_PUBLISHED_STATE] = {"published states", 25},
+                                [SIM_SAW_LATE_DELETION] = {"published deletions of late writes", 25},
+                                [SIM_SAW_WITHHELD] = {"withheld announcements", 25},
+                                [SIM_SAW_REINSTATED] = {"reinstated announcements", 300},
+                                [SIM_SAW_LATE_FINAL] = {"final states with late writes", 50}};
 
 static uint64_t first_seed = 1;
 static uint64_t seed_count = 300;

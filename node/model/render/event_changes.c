@@ -2,14 +2,26 @@
 
 #include "node/model/event_types.h"
 
+#include <globalstate/expiry.h>
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
+
+bool gs_event_announces_expiry(const struct gs_event *event) {
+    return event->change_count == 1 && event->changes->delta.count == 1 &&
+           gs_change_announces_expiry(event->changes->delta.changes);
+}
+
+bool gs_event_reports_announcement(const struct gs_event *event) {
+    return gs_event_announces_expiry(event) && gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE);
+}
 
 void gs_render_event_ops(const struct gs_merged_runs *merges, const struct gs_event *event,
                          const struct gs_delta *delta, struct gs_buffer *out) {
     struct gs_delta shown = *delta;
     struct gs_buffer changes = {0};
-    if (gs_event_type_has(event->event_type, GS_EVENTS_SILENT)) {
+    if (gs_slice_is(event->event_type, GS_EXPIRY_ANNOUNCED_EVENT_TYPE)) {
+        shown.count = 0;
+    } else if (gs_event_type_has(event->event_type, GS_EVENTS_SILENT)) {
         for (uint32_t i = 0; i < delta->count; i++) {
             if (delta->changes[i].kind != GS_OP_UNSET) {
                 gs_buffer_append(&changes, &delta->changes[i], sizeof *delta->changes);

@@ -104,6 +104,11 @@ Signature:
     The result of verifying the origin's signature on the log batch that contains the event. The signature is verified
     when the event is read.
   enum: [valid, invalid, unknown_key]
+StateOmitted:
+  type: boolean
+  description: >-
+    Present and true if `ops` would end with a `set` of the whole state, as after the renewal of an expired aggregate,
+    but the state exceeds 4 MiB. Read it with `atVersion` instead.
 PastEvent:
   type: object
   additionalProperties: false
@@ -129,6 +134,7 @@ PastEvent:
         They take effect if a rollback cancels the event that made them ineffective.
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}
+    stateOmitted: {$ref: "#/components/schemas/StateOmitted"}
     erased: {type: boolean, description: "True if the aggregate has been erased. `ops` is then empty."}
     dataErased: {type: boolean, description: "True if the event's `data` and `metadata` have been erased."}
     alsoChanged:
@@ -184,6 +190,18 @@ PastState:
       type: object
       additionalProperties: {type: string}
       description: Maps the JSON Pointer of each field to its type. Present only if the request has `outline`.
+    expired:
+      type: object
+      description: >-
+        The state with which the aggregate has expired, including writes that arrived after this version. Present only
+        with `atVersion`, if an expiry hides or has deleted the aggregate at that version, no renewal has overridden it,
+        and retention has not removed the preceding state.
+      additionalProperties: false
+      required: [state, final]
+      properties:
+        state: {$ref: "#/components/schemas/Free"}
+        sizes: {$ref: "#/components/schemas/Sizes"}
+        final: {type: boolean, description: "False until the aggregate is deleted, because writes and renewals may still arrive."}
     exists: {type: boolean, description: "False if the aggregate was in a deleted state at that point."}
     final: {type: boolean, description: "False if events with earlier timestamps may still arrive and change the state for this point in time."}
     currentVersion: {$ref: "#/components/schemas/Count"}

@@ -1,6 +1,7 @@
 #include "node/service/history/state_past.h"
 
 #include "node/core/rules/rules.h"
+#include "node/history/expiry_outcome.h"
 #include "node/model/erasure.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/service/history/look.h"
@@ -101,6 +102,24 @@ static int write_entries(const struct gs_look *look, struct wanted *wanted, cons
     return out->failed;
 }
 
+/* Appends the member "expired" if an expiry has ended the aggregate at that version. */
+static int write_expired(const struct gs_look *look, const struct wanted *wanted, const struct gs_aggregate *state,
+                         struct gs_buffer *out) {
+    struct gs_expiry_outcome outcome = {0};
+    const bool is_visible = gs_aggregate_is_visible(state) && !gs_aggregate_has_only_rights(state);
+    int error =
+        gs_expiry_outcome_find(&look->past, wanted->type, wanted->id, wanted->point.version, is_visible, &outcome);
+    if (outcome.state != NULL) {
+        gs_json_object(out, "expired");
+        gs_json_name(out, "state");
+        error = gs_schema_write_json(&wanted->renames, outcome.state, out);
+        gs_json_bool(out, "final", outcome.deletion != 0);
+        gs_json_end_object(out);
+    }
+    gs_aggregate_free(outcome.state);
+    return error;
+}
+
 static int write_state(const struct gs_look *look, const struct wanted *wanted, const struct gs_past_state *state,
                        struct gs_response *response) {
     struct gs_buffer *out = &response->body;
@@ -120,6 +139,9 @@ static int write_state(const struct gs_look *look, const struct wanted *wanted, 
     }
     if (error == 0 && wanted->outline > 0) {
         error = gs_outline_write_types(state->aggregate, &wanted->renames, wanted->outline, out);
+    }
+    if (error == 0 && wanted->point.kind == GS_POINT_VERSION) {
+        error = write_expired(look, wanted, state->aggregate, out);
     }
     gs_json_bool(out, "exists", gs_aggregate_is_visible(state->aggregate));
     gs_json_bool(out, "final", final);

@@ -209,6 +209,8 @@ void gs_fields_write_document(const struct gs_fields *fields, struct gs_gateway 
             struct gs_json_walk inside = gs_json_walk_into(walk.open);
             write_state(fields, &inside, out);
             gs_json_walk_leave(&walk, &inside);
+        } else if (gs_slice_is(walk.name, "\"expired\"")) {
+            gs_fields_write_document(fields, gateway, walk.open, out);
         } else if (gs_slice_is(walk.name, "\"conflicts\"") || gs_slice_is(walk.name, "\"rights\"")) {
             write_concerned(fields, gateway, gs_json_string(gs_json_member(document, "aggregateType")), walk.open, out);
         } else {

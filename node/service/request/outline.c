@@ -94,6 +94,8 @@ static void write_document(struct outline *outline, struct gs_slice document) {
             write_value(outline, &walk);
             gs_json_end_object(&outline->sizes);
             gs_json_raw(out, "sizes", gs_slice_make(outline->sizes.bytes, outline->sizes.length));
+        } else if (gs_slice_is(walk.name, "\"expired\"")) {
+            write_document(outline, walk.open);
         } else if (gs_slice_is(walk.name, "\"items\"")) {
             struct gs_json_walk item = gs_json_walk_into(walk.open);
             gs_buffer_byte(out, '[');

@@ -242,6 +242,7 @@ Change:
     ops: {$ref: "#/components/schemas/Ops"}
     timers: {$ref: "#/components/schemas/TimerChanges"}
     attempts: {allOf: [{$ref: "#/components/schemas/Ops"}], description: "In a stored event, the operations that changed nothing."}
+    stateOmitted: {$ref: "#/components/schemas/StateOmitted"}
     erased: {type: boolean, description: "True if the aggregate has been erased. `ops` is then empty."}
 EventBatch:
   type: object

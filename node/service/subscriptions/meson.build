@@ -7,6 +7,7 @@ subscriptions_lib = static_library(
     'member.c',
     'metrics.c',
     'backlog.c',
+    'expiries.c',
     'foreign.c',
     'losses.c',
     'paused.c',

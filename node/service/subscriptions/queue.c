@@ -2,6 +2,8 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
+#include "node/model/render/event_changes.h"
+#include "node/service/subscriptions/expiries.h"
 #include "node/service/subscriptions/losses.h"
 
 #include <sodium.h>
@@ -151,7 +153,8 @@ static int read_named(struct gs_queue *queue, uint64_t position) {
 static bool is_wanted(const void *context, const struct gs_event_cursor *cursor) {
     const struct gs_queue *queue = context;
     return !gs_reach_has(&queue->reach, &cursor->record->head.origin, cursor->event->seq) &&
-           gs_queue_settings_want(&queue->settings, cursor->event) && is_of_selected_region(queue, cursor->record);
+           ((gs_queue_settings_want(&queue->settings, cursor->event) && is_of_selected_region(queue, cursor->record)) ||
+            gs_queue_examines_deletion(queue, cursor));
 }
 
 static int pass(void *context, const struct gs_event_cursor *cursor) {
@@ -247,6 +250,7 @@ static int describe(const struct gs_queue *queue, struct gs_work_item *item) {
     item->position = queue->cursor.record->position;
     item->event = queue->cursor.number;
     item->written_ms = gs_hlc_ms(event->clock);
+    item->announces_expiry = gs_event_announces_expiry(event);
     return 0;
 }
 

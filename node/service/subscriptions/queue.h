@@ -72,6 +72,10 @@ struct gs_queue {
         bool is_held; /* that event is still the next one */
         bool was;
     } quiet;
+    struct {              /* the state of the current `take` (expiries.h) */
+        bool is_current;  /* its read transaction includes every event that was stored before it began */
+        bool has_dropped; /* it has removed a void event */
+    } expiries;
 
     /* The remaining members are valid during a read transaction (gs_queue_begin_read). */
     struct gs_past past;      /* the context for reading history; past.reader is NULL outside a transaction */

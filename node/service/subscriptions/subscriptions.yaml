@@ -177,7 +177,8 @@ SubscriptionSettings:
       items: {$ref: "#/components/schemas/Name"}
       description: >-
         Delivers only events of these event types. Defaults to all event types except `gs.expiry.deleted` and
-        `gs.expiry.replaced`, which complete an expiry that `gs.expired` has reported.
+        `gs.expiry.replaced`, which complete an expiry that `gs.expired` has reported. The default includes those two if
+        they delete late writes.
     regions: {$ref: "#/components/schemas/SubscriptionRegions"}
     from:
       type: string

@@ -4,6 +4,7 @@
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
 #include "node/runtime/gateway/news.h"
+#include "node/service/subscriptions/expiries.h"
 #include "node/service/subscriptions/foreign.h"
 
 #include <globalstate/json_document.h>
@@ -33,9 +34,14 @@ static int admit(struct gs_queue *queue, const gs_origin *origin, uint64_t seq, 
 
 static int choose_under_way(struct gs_queue *queue, struct gs_choice *choice) {
     int error = 0;
-    for (uint32_t i = 0; i < queue->work.count && error == 0 && !choice->full; i++) {
-        error = admit(queue, &queue->work.items[i].origin, queue->work.items[i].seq, choice->now_ms);
-        error = error == 0 ? gs_choice_offer(choice, &queue->work, i) : error;
+    for (uint32_t i = 0; i < queue->work.count && error == 0 && !choice->full;) {
+        struct gs_work_item *item = &queue->work.items[i];
+        bool is_dropped = false;
+        error = admit(queue, &item->origin, item->seq, choice->now_ms);
+        if (error == 0 && item->announces_expiry && gs_choice_takes(choice, item)) {
+            error = gs_queue_drop_void(queue, item, &is_dropped);
+        }
+        error = error != 0 || is_dropped ? error : gs_choice_offer(choice, &queue->work, i++);
     }
     return error;
 }
@@ -52,7 +58,13 @@ static int choose_new(struct gs_queue *queue, struct gs_choice *choice) {
             error = admit(queue, &queue->cursor.record->head.origin, queue->cursor.event->seq, choice->now_ms);
         }
         error = error == 0 ? gs_queue_meet(queue) : error;
-        error = error == 0 ? gs_choice_offer_added(choice, &queue->work, queue->reach.position, event) : error;
+        bool is_dropped = false;
+        error = error == 0 ? gs_queue_screen(queue, choice, &is_dropped) : error;
+        if (error == 0 && is_dropped) {
+            error = gs_mono_ms() > end_ms ? GS_EBUSY : 0;
+        } else if (error == 0) {
+            error = gs_choice_offer_added(choice, &queue->work, queue->reach.position, event);
+        }
     }
     return error == GS_ENOTFOUND ? 0 : error;
 }
@@ -60,6 +72,7 @@ static int choose_new(struct gs_queue *queue, struct gs_choice *choice) {
 /* Indexed events usually fill the response. The call waits for the newest events only if it could take more. */
 static int choose(struct gs_queue *queue, struct gs_choice *choice) {
     int error = queue->past.reader == NULL ? gs_queue_begin_read_now(queue) : 0;
+    queue->expiries.is_current = queue->indexed >= queue->last;
     error = error == 0 ? choose_under_way(queue, choice) : error;
     error = error == 0 ? choose_new(queue, choice) : error;
     if (error == 0 && !choice->full && queue->indexed < queue->last) {
@@ -125,7 +138,7 @@ static uint64_t next_check_ms(const struct gs_queue *queue, uint64_t now_ms) {
 
 /* Returns true if the state must be stored although no event is delivered. */
 static bool has_moved(const struct gs_queue *queue, bool expired) {
-    return expired || queue->reach.position > queue->stored_position + UNSTORED_MAX;
+    return expired || queue->expiries.has_dropped || queue->reach.position > queue->stored_position + UNSTORED_MAX;
 }
 
 static int take_from(struct gs_queue_call *call, struct gs_queue *queue, struct gs_choice *choice,
@@ -136,6 +149,7 @@ static int take_from(struct gs_queue_call *call, struct gs_queue *queue, struct 
     }
     bool expired = gs_work_expire(&queue->work, &rules, choice->now_ms);
     choice->retries = rules.retries;
+    queue->expiries.has_dropped = false;
     int error = choose(queue, choice);
     bool more = error == GS_EBUSY;
     queue->quiet.is_held = error == HELD;

@@ -54,6 +54,12 @@ struct gs_work_item *gs_work_find(const struct gs_work *work, const gs_origin *o
     return NULL;
 }
 
+void gs_work_remove(struct gs_work *work, struct gs_work_item *item) {
+    gs_work_item_close(item);
+    work->count--;
+    memmove(item, item + 1, (size_t)(work->items + work->count - item) * sizeof *item);
+}
+
 static struct gs_worker_lease *find_lease(const struct gs_work *work, const char *id) {
     for (uint32_t i = 0; i < work->lease_count; i++) {
         if (strcmp(work->leases[i].id, id) == 0) {
@@ -187,14 +193,21 @@ static bool is_blocked(const struct gs_choice *choice, const struct gs_work_item
     return false;
 }
 
+static bool goes_alone(const struct gs_choice *choice, const struct gs_work_item *item) {
+    return item->unanswered && item->attempts >= choice->retries;
+}
+
+bool gs_choice_takes(const struct gs_choice *choice, const struct gs_work_item *item) {
+    return !choice->full && item->lease == 0 && item->due_ms <= choice->now_ms && !is_blocked(choice, item) &&
+           (!goes_alone(choice, item) || choice->count == 0);
+}
+
 int gs_choice_offer(struct gs_choice *choice, const struct gs_work *work, uint32_t index) {
     const struct gs_work_item *item = &work->items[index];
-    bool alone = item->unanswered && item->attempts >= choice->retries;
-    bool takes = !choice->full && item->lease == 0 && item->due_ms <= choice->now_ms && !is_blocked(choice, item) &&
-                 (!alone || choice->count == 0);
+    const bool takes = gs_choice_takes(choice, item);
     if (takes) {
         choice->chosen[choice->count++] = index;
-        choice->full = alone || choice->count >= choice->limit;
+        choice->full = goes_alone(choice, item) || choice->count >= choice->limit;
     }
     int error = 0;
     for (uint32_t i = 0; i < item->key_count && error == 0 && (!takes || item->attempts > 0); i++) {

@@ -43,6 +43,7 @@ struct gs_work_item {
     uint32_t lease;    /* the number of the event's lease, or 0 if it is not leased */
     uint64_t *keys;    /* hashes of the aggregates that the event changed; owned */
     uint32_t key_count;
+    bool announces_expiry; /* a renewal can make the event void (expiries.h) */
 };
 
 struct gs_worker_lease {
@@ -86,6 +87,9 @@ int gs_work_add(struct gs_work *work, const struct gs_work_item *item);
 /* Returns NULL if the event is not in progress. */
 struct gs_work_item *gs_work_find(const struct gs_work *work, const gs_origin *origin, uint64_t seq);
 
+/* Removes and frees one of the events in progress. */
+void gs_work_remove(struct gs_work *work, struct gs_work_item *item);
+
 /* The retry policy of a subscription. */
 struct gs_work_rules {
     uint32_t retries; /* the number of attempts after the first */
@@ -107,6 +111,8 @@ struct gs_choice {
     uint64_t *blocked;
     uint32_t blocked_count, blocked_capacity;
 };
+/* True if gs_choice_offer would select the event. */
+bool gs_choice_takes(const struct gs_choice *choice, const struct gs_work_item *item);
 /* Selects the event at `index` if it can be delivered now. Returns 0 or GS_ENOMEM. */
 int gs_choice_offer(struct gs_choice *choice, const struct gs_work *work, uint32_t index);
 /* Calls gs_choice_offer for the event that gs_work_add has just inserted, which `position` and `event` identify. It

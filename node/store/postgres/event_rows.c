@@ -1,5 +1,5 @@
-#include "node/model/render/event_changes.h"
 #include "node/store/index/projection.h"
+#include "node/store/index/published_ops.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/project.h"
 
@@ -22,6 +22,8 @@ struct known {
     struct gs_table_entry entry; /* key: "type/id" */
     uint64_t number;
     uint64_t version;
+    const struct gs_unindexed *newest; /* valid only in the slice that follows the position `slice_start` */
+    uint64_t slice_start;
     size_t key_length;
     size_t vector_length;
     uint8_t bytes[]; /* key, vector */
@@ -55,14 +57,18 @@ void gs_pg_forget_aggregates(struct gs_pg_projector *projector) {
     randombytes_buf(projector->aggregates.secret, sizeof projector->aggregates.secret);
 }
 
-int gs_pg_know_aggregate(struct gs_pg_projector *projector, struct gs_slice type, struct gs_slice id, uint64_t number,
-                         uint64_t version, struct gs_slice vector) {
+/* `newest` may be NULL. Otherwise it is linked to the aggregate's previous entry in this slice. */
+static int know(struct gs_pg_projector *projector, struct gs_slice type, struct gs_slice id, uint64_t number,
+                uint64_t version, struct gs_slice vector, struct gs_unindexed *newest) {
     uint8_t bytes[KEY_BYTES_MAX];
     if (type.length > GS_ID_BYTES_MAX || id.length > GS_ID_BYTES_MAX) {
         return GS_ECORRUPT;
     }
     struct gs_slice key = key_of(type, id, bytes);
     struct gs_table_entry *earlier = gs_table_find(&projector->aggregates, key);
+    if (newest != NULL && earlier != NULL && ((struct known *)earlier)->slice_start == projector->position) {
+        newest->previous = ((struct known *)earlier)->newest;
+    }
     if (earlier != NULL) {
         gs_table_remove(&projector->aggregates, earlier);
         free(earlier);
@@ -71,8 +77,12 @@ int gs_pg_know_aggregate(struct gs_pg_projector *projector, struct gs_slice type
     if (known == NULL) {
         return GS_ENOMEM;
     }
-    *known =
-        (struct known){.number = number, .version = version, .key_length = key.length, .vector_length = vector.length};
+    *known = (struct known){.number = number,
+                            .version = version,
+                            .newest = newest,
+                            .slice_start = projector->position,
+                            .key_length = key.length,
+                            .vector_length = vector.length};
     memcpy(known->bytes, key.bytes, key.length);
     memcpy(known->bytes + key.length, vector.bytes, vector.length);
     known->entry.key = gs_slice_make(known->bytes, key.length);
@@ -81,6 +91,11 @@ int gs_pg_know_aggregate(struct gs_pg_projector *projector, struct gs_slice type
         return GS_ENOMEM;
     }
     return 0;
+}
+
+int gs_pg_know_aggregate(struct gs_pg_projector *projector, struct gs_slice type, struct gs_slice id, uint64_t number,
+                         uint64_t version, struct gs_slice vector) {
+    return know(projector, type, id, number, version, vector, NULL);
 }
 
 void gs_pg_put_aggregate(struct gs_pg_slice *slice, uint64_t number, struct gs_slice type, struct gs_slice id,
@@ -206,11 +221,29 @@ uint64_t gs_pg_vector_seq(const struct gs_version_vector *vector, uint32_t origi
     return 0;
 }
 
-static int render(struct gs_buffer json[GS_PG_EVENT_PARTS], const struct gs_event *event, uint32_t change) {
+static int render_ops(struct gs_pg_slice *slice, const struct gs_pg_event *row, const struct gs_unindexed *entry) {
+    struct gs_pg_projector *projector = slice->projector;
+    slice->reader = slice->reader != NULL ? slice->reader : gs_pg_reader_new(&projector->link);
+    projector->revivals = projector->revivals != NULL ? projector->revivals : calloc(1, sizeof *projector->revivals);
+    if (slice->reader == NULL) {
+        return GS_ENOMEM;
+    }
+    slice->reader->revivals = projector->revivals;
+    const struct gs_published_change published = {.reader = slice->reader,
+                                                  .head = slice->head,
+                                                  .event = row->event,
+                                                  .change = &row->event->changes[row->change],
+                                                  .version = row->entry.version,
+                                                  .vector = row->vector,
+                                                  .origins = projector->origins.list,
+                                                  .unindexed = entry};
+    slice->json[GS_PG_OPS].length = 0;
+    return gs_published_ops_write(&published, &slice->json[GS_PG_OPS], &(enum gs_correction){0});
+}
+
+static int render_data(struct gs_buffer json[GS_PG_EVENT_PARTS], const struct gs_event *event) {
     static const char *const members[] = {[GS_PG_DATA] = "data", [GS_PG_METADATA] = "metadata"};
-    json[GS_PG_OPS].length = 0;
-    gs_render_event_ops(NULL, event, &event->changes[change].delta, &json[GS_PG_OPS]);
-    int error = json[GS_PG_OPS].failed;
+    int error = 0;
     for (int i = GS_PG_DATA; i < GS_PG_EVENT_PARTS; i++) {
         const struct gs_slice value =
             event->detached.length > 0 ? gs_map_get(event->detached, members[i]) : event->detached;
@@ -232,17 +265,21 @@ static int put_event(struct gs_pg_slice *slice, const struct change *change, uin
                               .entry = change->entry,
                               .vector = vector};
     const struct gs_event_change *what = &row.event->changes[index];
-    int error = origin(slice, &slice->head->origin, &row.origin);
+    struct gs_unindexed *entry =
+        gs_arena_copy(&slice->names, &(struct gs_unindexed){.entry = row.entry}, sizeof *entry);
+    int error = entry != NULL ? origin(slice, &slice->head->origin, &row.origin) : GS_ENOMEM;
     error = error != 0 ? error : gs_pg_month_of(gs_hlc_ms(row.entry.clock), &row.month);
     if (error == 0 && !gs_pg_has_month(&slice->months, row.month)) {
         gs_buffer_append(&slice->months, &row.month, sizeof row.month);
         error = slice->months.failed;
     }
-    error = error != 0 ? error : render(slice->json, row.event, index);
-    error = error != 0 ? error : gs_pg_event_format(slice->projector)->put(slice, &row);
-    return error != 0 ? error
-                      : gs_pg_know_aggregate(slice->projector, what->aggregate_type, what->aggregate_id, row.aggregate,
-                                             row.entry.version, encoded);
+    if (error == 0) {
+        error = know(slice->projector, what->aggregate_type, what->aggregate_id, row.aggregate, row.entry.version,
+                     encoded, entry);
+    }
+    error = error != 0 ? error : render_ops(slice, &row, entry);
+    error = error != 0 ? error : render_data(slice->json, row.event);
+    return error != 0 ? error : gs_pg_event_format(slice->projector)->put(slice, &row);
 }
 
 /* The record is complete: its changes, in order, with the vectors that the list tells. */
@@ -281,6 +318,9 @@ struct gs_projection_sink gs_pg_slice_sink(struct gs_pg_slice *slice) {
 }
 
 void gs_pg_slice_close(struct gs_pg_slice *slice) {
+    if (slice->reader != NULL) {
+        slice->reader->methods->close(slice->reader);
+    }
     gs_arena_close(&slice->names);
     struct gs_buffer *buffers[] = {&slice->new_origins,
                                    &slice->new_aggregates,

@@ -15,7 +15,8 @@ enum { PAGE_ROWS = 64, PAGE_BYTES = 256 * 1024 };
 
 struct reader {
     struct gs_history_reader base;
-    struct gs_pg_link link;
+    struct gs_pg_link *link; /* `own_link`, or a borrowed one */
+    struct gs_pg_link own_link;
     char *url;                    /* owned */
     struct gs_pg_origins origins; /* as far as they were asked for */
     struct gs_buffer months;      /* struct month each, that were asked for in this look */
@@ -41,16 +42,16 @@ static int shown(int error) {
 }
 
 static int connect(struct reader *reader) {
-    if (reader->link.conn != NULL) {
+    if (reader->link->conn != NULL) {
         return 0;
     }
-    int error = gs_pg_link_open(&reader->link, reader->url, "globalstate history");
+    int error = gs_pg_link_open(reader->link, reader->url, "globalstate history");
     if (error == 0) {
-        error = gs_pg_session_check(&reader->link);
+        error = gs_pg_session_check(reader->link);
     }
-    error = error != 0 ? error : gs_pg_prepare(&reader->link, GS_PG_READER);
+    error = error != 0 ? error : gs_pg_prepare(reader->link, GS_PG_READER);
     if (error != 0) {
-        gs_pg_link_close(&reader->link); /* after a lock timeout, the session would lack its statements for good */
+        gs_pg_link_close(reader->link); /* after a lock timeout, the session would lack its statements for good */
     }
     return error;
 }
@@ -71,7 +72,7 @@ static int begin(struct gs_history_reader *base) {
     for (int attempt = 0; attempt < 2 && error == GS_ESTORE; attempt++) {
         error = connect(reader);
         if (error == 0) {
-            error = gs_pg_link_command(&reader->link, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY");
+            error = gs_pg_link_command(reader->link, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY");
         } else {
             break;
         }
@@ -82,16 +83,16 @@ static int begin(struct gs_history_reader *base) {
 static void end(struct gs_history_reader *base) {
     struct reader *reader = reader_of(base);
     turn_page(reader, NULL);
-    gs_pg_log_forget(&reader->link); /* an idle reader must not retain values that are erased later */
+    gs_pg_log_forget(reader->link); /* an idle reader must not retain values that are erased later */
     /* It also ends a transaction that an error has spoiled. Without an answer the connection goes, and a new one comes.
      */
-    if (reader->link.conn != NULL && gs_pg_link_command(&reader->link, "ROLLBACK") != 0) {
-        gs_pg_link_close(&reader->link);
+    if (reader->link->conn != NULL && gs_pg_link_command(reader->link, "ROLLBACK") != 0) {
+        gs_pg_link_close(reader->link);
     }
 }
 
 static int run(struct reader *reader, const char *name, const struct gs_pg_parameters *parameters, PGresult **ret) {
-    return shown(gs_pg_log_run(&reader->link, name, parameters, ret));
+    return shown(gs_pg_log_run(reader->link, name, parameters, ret));
 }
 
 static int run_number(struct reader *reader, const char *name, uint64_t number, PGresult **ret) {
@@ -113,7 +114,7 @@ static int extent(struct gs_history_reader *base, uint64_t *ret_last, uint64_t *
 }
 
 static int log_base(struct gs_history_reader *base, struct gs_base *ret_base) {
-    return shown(gs_pg_read_base(&reader_of(base)->link, ret_base));
+    return shown(gs_pg_read_base(reader_of(base)->link, ret_base));
 }
 
 /* Appends the record of the only row, once its checksum matches. */
@@ -285,9 +286,9 @@ static int add_month(struct reader *reader, int number, uint64_t *ret_from) {
     (void)snprintf(sql, sizeof sql,
                    "SELECT min(position) FROM event_store WHERE at >= '%04d-%02d-01' AND at < '%04d-%02d-01'",
                    number / 12, number % 12 + 1, (number + 1) / 12, (number + 1) % 12 + 1);
-    reader->link.wait_ms = -1; /* a month of any size */
-    int error = shown(gs_pg_link_query(&reader->link, sql, &result));
-    reader->link.wait_ms = 0;
+    reader->link->wait_ms = -1; /* a month of any size */
+    int error = shown(gs_pg_link_query(reader->link, sql, &result));
+    reader->link->wait_ms = 0;
     if (error == 0) {
         *ret_from = PQgetisnull(result, 0, 0) ? UINT64_MAX : strtoull(PQgetvalue(result, 0, 0), NULL, 10);
         const struct month month = {.number = number, .from = *ret_from};
@@ -336,7 +337,7 @@ static int state(struct gs_history_reader *base, struct gs_slice type, struct gs
         /* Prepared here: a store that is only looked at may be older than pieces are. */
         PQclear(result);
         result = NULL;
-        error = shown(gs_pg_link_prepare(&reader_of(base)->link, "", GS_PG_WITH_PIECES(GS_PG_STATE)));
+        error = shown(gs_pg_link_prepare(reader_of(base)->link, "", GS_PG_WITH_PIECES(GS_PG_STATE)));
         error = error != 0 ? error : run(reader_of(base), "", &parameters, &result);
     }
     if (error == 0) {
@@ -360,7 +361,7 @@ static int removed_version(struct gs_history_reader *base, struct gs_slice type,
         sql, sizeof sql,
         "SELECT coalesce(max(version), 0) FROM aggregate_states WHERE type = '%.*s' AND id = '%.*s' AND removed",
         (int)type.length, (const char *)type.bytes, (int)id.length, (const char *)id.bytes);
-    int error = shown(gs_pg_link_query(&reader_of(base)->link, sql, &result));
+    int error = shown(gs_pg_link_query(reader_of(base)->link, sql, &result));
     if (error == 0) {
         *ret_version = strtoull(PQgetvalue(result, 0, 0), NULL, 10);
     }
@@ -370,7 +371,7 @@ static int removed_version(struct gs_history_reader *base, struct gs_slice type,
 
 static int visit_kept(struct gs_history_reader *base, const struct gs_log_span *span,
                       const struct gs_kept_visitor *visitor, struct gs_problem *problem) {
-    return gs_pg_read_kept(&reader_of(base)->link, span, visitor, problem);
+    return gs_pg_read_kept(reader_of(base)->link, span, visitor, problem);
 }
 
 static struct gs_slice bytes_at(const PGresult *rows, int row, int column) {
@@ -379,7 +380,7 @@ static struct gs_slice bytes_at(const PGresult *rows, int row, int column) {
 
 /* A cursor leaves the connection free for the visitor. In a store of release 0.1, `marks` names the outer NULL. */
 int gs_postgres_visit_derived(struct gs_history_reader *base, const struct gs_derived_visitor *visitor) {
-    struct gs_pg_link *link = &reader_of(base)->link;
+    struct gs_pg_link *link = reader_of(base)->link;
     int error = shown(gs_pg_link_command(
         link, visitor->wants_marks
                   ? "DECLARE derived NO SCROLL CURSOR FOR SELECT found.* FROM (SELECT NULL::bytea AS marks) AS absent, "
@@ -408,17 +409,18 @@ int gs_postgres_visit_derived(struct gs_history_reader *base, const struct gs_de
 }
 
 static int split(struct gs_history_reader *base, struct gs_split_state *ret_state) {
-    return gs_pg_query_split(&reader_of(base)->link, ret_state);
+    return gs_pg_query_split(reader_of(base)->link, ret_state);
 }
 
 static int split_part(struct gs_history_reader *base, uint64_t number, struct gs_split_part *part) {
-    return gs_pg_query_split_part(&reader_of(base)->link, number, part);
+    return gs_pg_query_split_part(reader_of(base)->link, number, part);
 }
 
 static void close_reader(struct gs_history_reader *base) {
     struct reader *reader = reader_of(base);
     turn_page(reader, NULL);
-    gs_pg_link_close(&reader->link);
+    gs_pg_log_forget(reader->link);
+    gs_pg_link_close(&reader->own_link);
     gs_buffer_close(&reader->months);
     free(reader->origins.list);
     free(reader->url);
@@ -447,11 +449,20 @@ static const struct gs_history_methods methods = {
 
 uint64_t gs_history_next_of_subject(struct gs_history_reader *reader, const struct gs_actor_id *id, uint64_t position) {
     const bool is_postgres = reader->methods->close == close_reader;
-    return is_postgres ? gs_pg_subjects_next(&reader_of(reader)->link, id, position) : 0;
+    return is_postgres ? gs_pg_subjects_next(reader_of(reader)->link, id, position) : 0;
 }
 
 int gs_postgres_open_history(struct gs_store *store, struct gs_history_reader **ret_reader) {
     return gs_postgres_look(gs_postgres_of(store)->url, ret_reader);
+}
+
+struct gs_history_reader *gs_pg_reader_new(struct gs_pg_link *link) {
+    struct reader *reader = calloc(1, sizeof *reader);
+    if (reader != NULL) {
+        reader->base.methods = &methods;
+        reader->link = link;
+    }
+    return reader != NULL ? &reader->base : NULL;
 }
 
 int gs_postgres_look(const char *url, struct gs_history_reader **ret_reader) {
@@ -460,7 +471,8 @@ int gs_postgres_look(const char *url, struct gs_history_reader **ret_reader) {
         return GS_ENOMEM;
     }
     reader->base.methods = &methods;
-    reader->link.fails_fast = true;
+    reader->link = &reader->own_link;
+    reader->link->fails_fast = true;
     reader->url = strdup(url);
     if (reader->url == NULL) {
         close_reader(&reader->base);

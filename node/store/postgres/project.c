@@ -28,7 +28,7 @@ int gs_pg_projector_connect(struct gs_pg_projector *projector, const char *url) 
         error = gs_pg_link_command(link, "SET enable_hashjoin = off; SET enable_mergejoin = off; "
                                          "SET enable_seqscan = off; SET jit = off");
     }
-    error = error != 0 ? error : gs_pg_prepare(link, GS_PG_PROJECTOR);
+    error = error != 0 ? error : gs_pg_prepare(link, GS_PG_PROJECTOR | GS_PG_READER);
     error = error != 0 ? error : gs_pg_link_limit_locks(link, LOCK_MS);
     if (error != 0) {
         gs_pg_link_close(link); /* the session would lack its statements for good */
@@ -76,6 +76,8 @@ static int load_origins(struct gs_pg_projector *projector) {
 
 static void forget(struct gs_pg_projector *projector) {
     gs_pg_forget_aggregates(projector);
+    free(projector->revivals);
+    projector->revivals = NULL;
     if (gs_pg_event_format(projector)->forget != NULL) {
         gs_pg_event_format(projector)->forget(projector);
     }

@@ -44,13 +44,14 @@ struct gs_pg_projector {
     struct gs_buffer months; /* int each, year × 12 + month: partitions that are known to be there */
     struct gs_base base;     /* of the log; it moves on behind the projection only */
     struct {
-        uint64_t position;       /* the search for the next segment begins after it */
-        uint64_t deleted_rows;   /* since the last VACUUM */
-        uint64_t vacuum_ms;      /* the earliest time of the next one */
-    } segments;                  /* of compact/log_write.c */
-    struct gs_table aggregates;  /* recently changed ones, as they are stored: see gs_pg_know_aggregate */
-    struct gs_pg_labels *labels; /* owned by the compact format, or NULL */
-    atomic_bool needs_tidying;   /* another thread sets this after retention has removed events */
+        uint64_t position;             /* the search for the next segment begins after it */
+        uint64_t deleted_rows;         /* since the last VACUUM */
+        uint64_t vacuum_ms;            /* the earliest time of the next one */
+    } segments;                        /* of compact/log_write.c */
+    struct gs_table aggregates;        /* recently changed ones, as they are stored: see gs_pg_know_aggregate */
+    struct gs_pg_labels *labels;       /* owned by the compact format, or NULL */
+    struct gs_revival_cache *revivals; /* owned, or NULL */
+    atomic_bool needs_tidying;         /* another thread sets this after retention has removed events */
 };
 
 /* One slice. GS_ESTORE (not done; the trouble is in the link), GS_ECORRUPT (a record), GS_ENOMEM. `ret_more`: there is
@@ -77,7 +78,8 @@ struct gs_pg_slice {
     struct gs_buffer months;                                        /* as above: partitions that it needs */
     /* The aggregates that the slice adds, in the order of their numbers: type and id, as slices of `names`. */
     struct gs_buffer added;
-    struct gs_arena names;
+    struct gs_arena names;            /* also has the slice's index entries */
+    struct gs_history_reader *reader; /* owned, or NULL until an event needs it; it uses the projector's link */
     /* The record under way. */
     const struct gs_batch_head *head;
     const struct gs_event *batch;
@@ -139,6 +141,10 @@ bool gs_pg_has_month(const struct gs_buffer *months, int month);
 /* The projection's sink over a slice. */
 struct gs_projection_sink gs_pg_slice_sink(struct gs_pg_slice *slice);
 void gs_pg_slice_close(struct gs_pg_slice *slice);
+
+/* postgres/history.c: a reader that uses the open transaction of a link with the statements of GS_PG_READER. Do not
+ * call its methods `begin` and `end`. Returns NULL when out of memory. */
+struct gs_history_reader *gs_pg_reader_new(struct gs_pg_link *link);
 
 /* postgres/project.c: writes the rows of a slice in the open transaction. GS_ESTORE, GS_EIO, GS_ENOMEM. */
 int gs_pg_slice_send(struct gs_pg_slice *slice);

@@ -31,7 +31,7 @@ def get(node, path):
 
 
 def event_types(node, name):
-    return [one["eventType"] for one in get(node, "/events/" + name)["events"]]
+    return [one["eventType"] for one in get(node, f"/events/{name}?order=desc")["events"]]
 
 
 def wait_event(node, name, event_type):
@@ -52,6 +52,18 @@ def renew(node, name):
     """Two writes precede the renewal, so that they arrive while the aggregate is hidden."""
     for one in (increment("/turn"), increment("/turn"), RENEW):
         node.write(name, one)
+
+
+def replay(events):
+    """The copy that a warehouse makes of a flat aggregate."""
+    copy = {}
+    for one in (one for each in events for one in each["ops"]):
+        if one["op"] in ("set", "unset") and one["path"] == "":
+            copy = dict(one.get("value", {}))
+        elif one["op"] in ("set", "increment"):
+            field = one["path"][1:]
+            copy[field] = one["value"] if one["op"] == "set" else copy.get(field, 0) + one["by"]
+    return copy
 
 
 def listed(node, name):
@@ -131,13 +143,23 @@ class TwoRegions(unittest.TestCase):
         return lambda: [one["eventType"] for one in self.eu.call(
             "POST", f"/subscriptions/{name}/take", {"limit": 100}).json["events"] if one["eventType"].startswith("gs.")]
 
-    def assert_one_deletion(self, name):
+    def assert_published(self, name, deletions, state):
+        """The history has these events with a deletion, SQL has the same operations, and they add up to `state`."""
         history = get(self.eu, "/events/" + name)["events"]
-        self.assertEqual([one["eventType"] for one in history if UNSET in one["ops"]], ["gs.expired"])
+        self.assertEqual([one["eventType"] for one in history if UNSET in one["ops"]], deletions)
         self.assertEqual({one["signature"] for one in history}, {"valid"})
-        rows = self.postgres.query(
-            f"SELECT ops FROM global_state.event_store WHERE aggregate_id = '{name[6:]}' ORDER BY version", "eu")
+        rows = self.postgres.query("SELECT ops FROM global_state.event_store WHERE "
+                                   f"aggregate_id = '{name.split('/')[1]}' ORDER BY version", "eu")
         self.assertEqual([json.loads(row[0]) for row in rows], [one["ops"] for one in history])
+        for node in self.cluster:
+            self.assertEqual(replay(get(node, "/events/" + name)["events"]), state, node.region)
+
+    def take(self, node, subscription, failed=()):
+        taken = succeed(node.call("POST", f"/subscriptions/{subscription}/take", {"limit": 100})).json
+        if taken["events"]:
+            ids = [one["eventId"] for one in taken["events"] if one["eventType"] in failed]
+            succeed(node.call("POST", f"/subscriptions/{subscription}/done", {"lease": taken["lease"], "failed": ids}))
+        return taken["events"]
 
     def test_an_expiry_is_reported_once(self):
         name = "match/once"
@@ -147,6 +169,8 @@ class TwoRegions(unittest.TestCase):
         workers = self.worker("all"), self.worker("expired", eventTypes=["gs.expired"])
         expire(self.eu, name)
         self.assert_deleted(listeners)
+        self.assertEqual(get(self.eu, f"/state/{name}?atVersion=3&fields=/host&outline=1")["expired"],
+                         {"state": {"host": "ada"}, "sizes": {}, "final": False})
         self.us.write(name, assign("/host", "late"))
         self.heal()
         wait_event(self.eu, name, "gs.expiry.deleted")
@@ -154,12 +178,15 @@ class TwoRegions(unittest.TestCase):
             self.assertEqual(listener.changes(), [], mode)
         listeners["behind"] = Listener(self, self.eu, name, since=start, show=["/host"])
         self.assertEqual([one["events"][-1]["eventType"] for one in listeners["behind"].changes()], ["gs.expired"])
-        self.assertEqual([take() for take in workers], [["gs.expired"]] * 2)
-        self.assert_one_deletion(name)
+        deletions = ["gs.expired", "gs.expiry.deleted"]  # the second one deletes the late write
+        self.assertEqual([take() for take in workers], [deletions, ["gs.expired"]])
+        self.assert_published(name, deletions, {})
+        self.assertEqual([get(self.eu, f"/state/{name}?atVersion={at}").get("expired") for at in (2, 3, 4, 5)],
+                         [None] + [{"state": {"host": "late", "turn": 1}, "final": True}] * 3)
         self.assertEqual([get(self.eu, f"/state/{name}?atVersion={at}")["exists"] for at in (2, 3, 4, 5)],
                          [True, False, False, False])
         feed = [one for one in get(self.eu, f"/events?since={start}&wait=1")["events"] if UNSET in one.get("ops", [])]
-        self.assertEqual([one["eventType"] for one in feed], ["gs.expired"])
+        self.assertEqual([one["eventType"] for one in feed], deletions)
 
         again = {"host": "ada", "again": True}
         self.assertEqual(succeed(self.eu.call("PUT", "/state/" + name, again, headers={"Base-Version": "3"}))
@@ -201,6 +228,8 @@ class TwoRegions(unittest.TestCase):
                 self.assertEqual([one.get("state") for one in changes], [RENEWED], (node.region, mode))
         for node, states in ((self.eu, [{}, {}, {}, RENEWED]), (self.us, [RENEWED] * 4)):
             self.assertEqual([get(node, f"/state/{name}?atVersion={at}")["state"] for at in (3, 4, 5, 6)], states)
+        self.assertNotIn("expired", get(self.eu, f"/state/{name}?atVersion=3"))
+        self.assert_published(name, ["gs.expired"], RENEWED)
 
     def test_a_reused_id_updates_the_renewing_region(self):
         name = "match/reused"
@@ -217,7 +246,69 @@ class TwoRegions(unittest.TestCase):
         self.assertEqual(renewing["state"].changes()[-1]["state"], {"host": "bob"})
         self.assertEqual([one["ops"] for one in renewing["changes"].changes() if "deleted" in one], [[UNSET]])
         self.assertNotRegex(json.dumps(hiding["changes"].changes()), '"deleted"|unset')
-        self.assert_one_deletion(name)
+        self.assert_published(name, ["gs.expired"], {"host": "bob"})
+
+    def test_a_worker_gets_only_true_expiries(self):
+        """One worker has failed on the announcement before the renewal arrives, and the others read it afterward."""
+        name = "match/void"
+        self.create_and_cut(name)
+        workers = [(self.eu, "retries"), (self.eu, "copies"), (self.us, "refunds")]
+        for node, worker in workers:
+            only = {} if worker == "copies" else {"eventTypes": ["gs.expired"]}
+            succeed(node.call("PUT", "/subscriptions/" + worker, {"from": "now", "types": ["match"], **only}))
+        expire(self.eu, name)
+        self.assertEqual(len(self.take(self.eu, "retries", failed=["gs.expired"])), 1)
+        renew(self.us, name)
+        self.heal()
+        assert_replicated(name, RENEWED, *self.cluster)
+        copied = self.take(self.eu, "copies")
+        self.assertEqual(([one for one in copied if one["eventType"] == "gs.expired"], replay(copied)), ([], RENEWED))
+        for node, worker in workers:
+            wait_for("an empty queue", lambda: self.assertEqual(self.take(node, worker), []) or
+                     get(node, "/subscriptions/" + worker)["lag"]["events"] == 0)
+
+        expire(self.us, name)
+        wait_event(self.eu, name, "gs.expiry.deleted")
+        self.assertEqual([[one["eventType"] for one in self.take(node, worker) if one["eventType"].startswith("gs.")]
+                          for node, worker in workers], [["gs.expired"]] * 3)
+
+    def test_a_reuse_makes_a_void_expiry_true(self):
+        """The announcement is void when it reaches US, and the reuse follows it."""
+        name = "match/reinstated"
+        self.create_and_cut(name)
+        succeed(self.us.call("PUT", "/subscriptions/late", {"from": "now", "eventTypes": ["gs.expired"]}))
+        expire(self.eu, name)
+        renew(self.us, name)
+        self.eu.write(name, assign("/host", "bob"))
+        self.heal()
+        assert_replicated(name, {"host": "bob"}, *self.cluster)
+        [report] = self.take(self.us, "late")
+        self.assertEqual(get(self.us, f"/state/{name}?atVersion={report['version']}")["expired"],
+                         {"state": RENEWED, "final": True})
+        self.assertEqual(self.take(self.us, "late"), [])
+        history = get(self.eu, "/events/" + name)["events"]
+        self.assertEqual(replay(history), {"host": "bob"})
+
+    def test_a_rollback_revives(self):
+        name = "match/undone"
+        self.create_and_cut(name)
+        expire(self.eu, name)
+        announcement = get(self.eu, "/events/" + name)["events"][-1]["eventId"]
+        succeed(self.eu.call("POST", f"/state/{name}/rollback", {"events": [announcement]}))
+        self.heal()
+        assert_replicated(name, STATE, *self.cluster)
+        self.assert_published(name, ["gs.expired"], STATE)
+
+    def test_a_large_state_is_not_published(self):
+        name = "match/large"
+        for i in range(5):
+            self.eu.write(name, assign(f"/part{i}", "x" * 900000))
+        self.create_and_cut(name)
+        expire(self.eu, name)
+        self.us.write(name, RENEW)
+        self.heal()
+        [renewal] = get(self.eu, f"/events/{name}?order=desc&limit=1")["events"]
+        self.assertEqual(([one["op"] for one in renewal["ops"]], renewal["stateOmitted"]), (["expire"], True))
 
     def test_a_confirmed_expiry_is_never_false(self):
         create(self.eu, "auction/ends")
@@ -229,11 +320,17 @@ class TwoRegions(unittest.TestCase):
         self.assert_deleted(listeners)
         self.assertEqual(take(), [])
         renew(self.us, "auction/stays")
+        self.us.write("auction/ends", assign("/host", "winner"))
         self.heal()
         wait_event(self.eu, "auction/ends", "gs.expired")
         self.assert_deleted(listeners)
         self.assertEqual(take(), ["gs.expired"])
         assert_replicated("auction/stays", RENEWED, *self.cluster)
+        self.assert_published("auction/stays", [], RENEWED)
+        self.assertEqual(get(self.eu, "/state/auction/ends?atVersion=5")["expired"],
+                         {"state": {"host": "winner", "turn": 1}, "final": True})
+        succeed(self.eu.call("POST", "/state/auction/ends/erase", {}))
+        self.assertEqual(self.eu.call("GET", "/state/auction/ends?atVersion=5").status, 410)
 
     def test_past_states_show_an_announcement_like_its_deletion(self):
         name = "match/ladder"

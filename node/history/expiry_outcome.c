@@ -1,0 +1,171 @@
+#include "node/history/expiry_outcome.h"
+
+#include "node/history/locate.h"
+#include "node/model/event_types.h"
+#include "node/model/render/event_changes.h"
+
+#include <globalstate/expiry.h>
+
+struct walk {
+    struct gs_event_cursor cursor;
+    struct gs_versions versions;
+    uint64_t version; /* of the cursor's event */
+    int error;
+};
+
+static void begin(struct walk *walk, const struct gs_past *past, struct gs_slice type, struct gs_slice id,
+                  struct gs_history_range range) {
+    enum { PAGE = 32 };
+    walk->cursor.past = past;
+    gs_versions_begin(&walk->versions, past->reader, type, id, range, PAGE);
+}
+
+static bool step(struct walk *walk) {
+    const struct gs_history_entry *entry = gs_versions_next(&walk->versions, &walk->error);
+    if (entry != NULL) {
+        const bool has_gap =
+            walk->version != 0 && entry->version != walk->version + 1 && entry->version + 1 != walk->version;
+        walk->version = entry->version;
+        walk->error =
+            has_gap ? GS_EGONE : gs_event_cursor_visit(&walk->cursor, walk->versions.type, walk->versions.id, entry);
+    }
+    return entry != NULL && walk->error == 0;
+}
+
+static bool is_announced(const struct gs_aggregate *state) {
+    struct gs_expiry expiry;
+    return gs_aggregate_expiry(state, &expiry) && expiry.is_announced;
+}
+
+static bool has_data(const struct gs_aggregate *state) {
+    return gs_aggregate_exists(state) && !gs_aggregate_has_only_rights(state);
+}
+
+static bool is_alive(const struct gs_aggregate *state) {
+    return has_data(state) && !is_announced(state);
+}
+
+/* A deletion that leaves a visible aggregate has only removed late writes from a successor, unless it replaces it. */
+static bool ends_aggregate(struct walk *walk, const struct gs_aggregate *state) {
+    if (!is_alive(state) || !gs_slice_is(walk->cursor.event->event_type, GS_EXPIRY_DELETED_EVENT_TYPE)) {
+        return true;
+    }
+    struct gs_aggregate *rest = gs_aggregate_clone(state, NULL);
+    walk->error = rest != NULL ? gs_aggregate_apply(rest, &walk->cursor.change->delta) : GS_ENOMEM;
+    const bool ends = walk->error != 0 || !is_alive(rest);
+    gs_aggregate_free(rest);
+    return ends;
+}
+
+/* Applies the events of the walk until the aggregate is deleted, or until another event reports its expiry. */
+static void follow(struct walk *walk, uint64_t version, struct gs_expiry_outcome *outcome) {
+    while (step(walk)) {
+        const struct gs_slice type = walk->cursor.event->event_type;
+        const bool announces = gs_event_announces_expiry(walk->cursor.event);
+        const bool is_later = walk->version > version;
+        if (gs_event_type_has(type, GS_EVENTS_EXPIRE) && !announces && ends_aggregate(walk, outcome->state)) {
+            outcome->is_void = outcome->is_void && is_later && !gs_event_type_has(type, GS_EVENTS_SILENT);
+            outcome->deletion = walk->version;
+            return;
+        }
+        if (walk->error == 0 && !gs_slice_is(type, GS_SPENT_EVENT_TYPE)) {
+            walk->error = gs_aggregate_apply(outcome->state, &walk->cursor.change->delta);
+        }
+        if (outcome->is_void && announces && is_announced(outcome->state)) {
+            return;
+        }
+        if (walk->version >= version && has_data(outcome->state)) {
+            outcome->is_void = !is_announced(outcome->state);
+            outcome->was_void = outcome->was_void || outcome->is_void;
+        }
+    }
+}
+
+int gs_expiry_outcome_find(const struct gs_past *past, struct gs_slice type, struct gs_slice id, uint64_t version,
+                           bool is_visible, struct gs_expiry_outcome *ret_outcome) {
+    struct walk walk = {0};
+    struct gs_past_point written = {.kind = GS_POINT_VERSION, .version = version};
+    struct gs_past_state start = {0};
+    bool expires = false;
+    begin(&walk, past, type, id, (struct gs_history_range){.first = 1, .last = version, .descending = true});
+    while ((expires || !is_visible || walk.version == 0) && step(&walk) &&
+           !gs_event_type_has(walk.cursor.event->event_type, GS_EVENTS_WRITE_DATA)) {
+        expires = expires || gs_event_type_has(walk.cursor.event->event_type, GS_EVENTS_EXPIRE);
+        written.version = walk.version - 1;
+    }
+    if (walk.error == 0 && (expires || !is_visible)) {
+        walk.error = gs_past_rebuild(past, type, id, &written, &start, &(struct gs_problem){0});
+    }
+    struct gs_expiry_outcome outcome = {.state = start.aggregate};
+    expires = outcome.state != NULL && (expires || is_announced(outcome.state));
+    if (expires) {
+        begin(&walk, past, type, id, (struct gs_history_range){.first = written.version + 1, .last = start.current});
+        walk.version = written.version;
+        follow(&walk, version, &outcome);
+    }
+    if (expires && walk.error == 0 && !outcome.is_void && has_data(outcome.state)) {
+        start.aggregate = NULL;
+    } else {
+        outcome.state = NULL;
+    }
+    gs_past_state_close(&start);
+    gs_event_cursor_close(&walk.cursor);
+    if (walk.error == 0 || walk.error == GS_EGONE) {
+        *ret_outcome = outcome;
+    }
+    return walk.error == GS_EGONE ? 0 : walk.error;
+}
+
+static int find_at(const struct gs_event_cursor *cursor, struct gs_expiry_outcome *ret_outcome) {
+    const struct gs_event_change *change = cursor->event->changes;
+    uint64_t version = 0;
+    int error = gs_event_cursor_version(cursor, change, &version, NULL);
+    if (error == 0 && version > 0) {
+        error = gs_expiry_outcome_find(cursor->past, change->aggregate_type, change->aggregate_id, version, false,
+                                       ret_outcome);
+    }
+    gs_aggregate_free(ret_outcome->state);
+    return error;
+}
+
+int gs_expiry_is_void(const struct gs_event_cursor *cursor, bool *ret_is_void) {
+    struct gs_expiry_outcome outcome = {0};
+    const int error = gs_event_announces_expiry(cursor->event) ? find_at(cursor, &outcome) : 0;
+    *ret_is_void = outcome.is_void;
+    return error;
+}
+
+int gs_expiry_corrects_copy(const struct gs_event_cursor *cursor, bool *ret_corrects) {
+    struct gs_buffer ops = {0};
+    enum gs_correction correction = GS_CORRECTION_NONE;
+    const bool is_silent = gs_event_type_has(cursor->event->event_type, GS_EVENTS_SILENT);
+    const int error = is_silent ? gs_event_cursor_write_ops(cursor, cursor->event->changes, &ops, &correction) : 0;
+    gs_buffer_close(&ops);
+    *ret_corrects = correction != GS_CORRECTION_NONE;
+    return error;
+}
+
+int gs_expiry_seek_reinstated(struct gs_event_cursor *cursor) {
+    const struct gs_event_change *change = cursor->event->changes;
+    struct gs_expiry_outcome outcome = {0};
+    struct walk walk = {0};
+    uint64_t deletion = 0;
+    bool is_found = false;
+    if (!gs_event_type_has(cursor->event->event_type, GS_EVENTS_SILENT)) {
+        return GS_ENOTFOUND;
+    }
+    walk.error = gs_event_cursor_version(cursor, change, &deletion, NULL);
+    begin(&walk, cursor->past, change->aggregate_type, change->aggregate_id,
+          (struct gs_history_range){.first = 1, .last = deletion, .descending = true});
+    while (!is_found && step(&walk)) {
+        is_found = gs_event_reports_announcement(walk.cursor.event);
+    }
+    int error = is_found ? find_at(&walk.cursor, &outcome) : walk.error == GS_EGONE ? 0 : walk.error;
+    if (error == 0) {
+        error = outcome.was_void && !outcome.is_void && outcome.deletion == deletion
+                    ? gs_event_cursor_seek(cursor, walk.cursor.record->position, walk.cursor.number)
+                    : GS_ENOTFOUND;
+    }
+    gs_event_cursor_close(&walk.cursor);
+    return error;
+}

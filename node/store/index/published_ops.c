@@ -1,0 +1,227 @@
+#include "node/store/index/published_ops.h"
+
+#include "node/model/commands/write.h"
+#include "node/model/event_types.h"
+#include "node/model/render/event_changes.h"
+
+#include <globalstate/expiry.h>
+
+#include <sodium.h>
+#include <string.h>
+
+enum { SKIPPED_MAX = 64 /* the most events without data that a search for an announcement passes */ };
+
+struct inquiry {
+    const struct gs_published_change *of;
+    struct gs_aggregate_log log;
+    struct gs_vector unseen;    /* the other origins' last events in the aggregate that the writer may have lacked */
+    struct gs_aggregate *state; /* owned; as the last rebuild has left it */
+    enum gs_correction correction;
+};
+
+static bool deletes_all(const struct gs_delta *delta) {
+    return delta->count > 0 && delta->changes[delta->count - 1].kind == GS_OP_UNSET &&
+           delta->changes[delta->count - 1].path.depth == 0;
+}
+
+static bool is_reported(const struct gs_aggregate *state, struct gs_expiry *ret_expiry) {
+    return gs_aggregate_expiry(state, ret_expiry) && ret_expiry->is_reported;
+}
+
+/* A copy keeps an aggregate whose expiry is announced but not reported. */
+static bool is_in_copy(const struct gs_aggregate *state) {
+    return gs_aggregate_exists(state) && !gs_aggregate_has_only_rights(state) &&
+           !is_reported(state, &(struct gs_expiry){0});
+}
+
+/* A batch names only the dependencies that have changed, so the result can include events that its writer had. */
+static int find_unseen(struct inquiry *inquiry, const struct gs_batch_head *head, const struct gs_version_vector *all) {
+    const struct gs_published_change *of = inquiry->of;
+    int error = 0;
+    inquiry->unseen.count = 0;
+    for (uint32_t i = 0; error == 0 && all->count > 1 && i < all->count; i++) {
+        struct gs_head last = {.seq = all->pairs[i].seq};
+        if (of->origins != NULL) {
+            last.origin = of->origins[all->pairs[i].origin - 1];
+        } else {
+            error = of->reader->methods->origin(of->reader, all->pairs[i].origin, &last.origin);
+        }
+        bool is_seen = gs_origin_equal(&last.origin, &head->origin);
+        for (uint32_t j = 0; j < head->dep_count && !is_seen; j++) {
+            struct gs_head dep;
+            gs_batch_dep(head, j, &dep);
+            is_seen = gs_origin_equal(&dep.origin, &last.origin) && dep.seq >= last.seq;
+        }
+        error = error != 0 || is_seen ? error : gs_vector_set(&inquiry->unseen, &last);
+    }
+    return error;
+}
+
+static int rebuild(struct inquiry *inquiry, uint64_t version) {
+    gs_aggregate_free(inquiry->state);
+    inquiry->state = NULL;
+    return gs_aggregate_log_rebuild(&inquiry->log, version, &inquiry->state);
+}
+
+/* An announcement is in effect if its writer had all earlier events. `inquiry->unseen` must be that of its batch. */
+static int check_announcement(struct inquiry *inquiry, uint64_t version, bool *ret_is_void) {
+    const int error = inquiry->unseen.count > 0 ? rebuild(inquiry, version) : 0;
+    *ret_is_void = error == 0 && inquiry->unseen.count > 0 && is_in_copy(inquiry->state);
+    return error;
+}
+
+/* The copy is empty already if no data has been written since an announcement that was in effect. */
+static int correct_deletion(struct inquiry *inquiry) {
+    const struct gs_published_change *of = inquiry->of;
+    struct gs_aggregate_log *log = &inquiry->log;
+    bool needs_state = true;
+    int error = 0;
+    for (uint64_t version = of->version - 1; version > 0 && of->version - version <= SKIPPED_MAX; version--) {
+        error = gs_aggregate_log_seek(log, version);
+        if (error == 0 && gs_event_reports_announcement(log->event)) {
+            error = find_unseen(inquiry, &log->head, of->vector);
+            error = error != 0 ? error : check_announcement(inquiry, version, &needs_state);
+            break;
+        }
+        if (error != 0 || gs_event_type_has(log->event->event_type, GS_EVENTS_WRITE_DATA)) {
+            break;
+        }
+    }
+    if (error == GS_ENOTFOUND || (error == 0 && needs_state)) {
+        error = rebuild(inquiry, of->version);
+        inquiry->correction = error == 0 && is_in_copy(inquiry->state) ? GS_CORRECTION_STATE : GS_CORRECTION_UNSET;
+    }
+    return error;
+}
+
+static struct gs_revival_slot *find_slot(const struct inquiry *inquiry, const struct gs_head *last, uint64_t *ret_key) {
+    const struct gs_aggregate_log *log = &inquiry->log;
+    const struct gs_slice parts[] = {{last->origin.bytes, GS_ORIGIN_SIZE}, log->type, log->id};
+    uint64_t keys[2] = {last->seq, log->reader->generation};
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+        crypto_shorthash((uint8_t *)ret_key, parts[i].bytes, parts[i].length, (const uint8_t *)keys);
+        keys[0] = *ret_key;
+    }
+    return log->reader->revivals != NULL ? &log->reader->revivals->slots[*ret_key % GS_REVIVAL_CACHE_SLOTS] : NULL;
+}
+
+static void remember(const struct inquiry *inquiry, const struct gs_head *last, uint64_t version, gs_hlc clock) {
+    uint64_t key = 0;
+    struct gs_revival_slot *slot = find_slot(inquiry, last, &key);
+    if (slot != NULL) {
+        *slot = (struct gs_revival_slot){.key = key, .version = version, .clock = clock};
+    }
+}
+
+/* Returns 1 if the event may lift an announcement of that origin. No region accepts a write while its announcement is
+ * in effect. */
+static int may_lift(struct inquiry *inquiry, const struct gs_head *last) {
+    uint64_t key = 0;
+    const struct gs_revival_slot *slot = find_slot(inquiry, last, &key);
+    if (slot != NULL && slot->key == key && slot->version < inquiry->of->version &&
+        inquiry->of->event->clock < slot->clock) {
+        return 0;
+    }
+    const int error = gs_aggregate_log_find(&inquiry->log, &last->origin, last->seq);
+    if (error == 0 && gs_event_type_has(inquiry->log.event->event_type, GS_EVENTS_PLAY)) {
+        remember(inquiry, last, 0, UINT64_MAX);
+        return 0;
+    }
+    return error == 0 || error == GS_ENOTFOUND ? 1 : error;
+}
+
+/* Only a rollback lifts an announcement that its writer had. */
+static int correct_renewal(struct inquiry *inquiry) {
+    const struct gs_published_change *of = inquiry->of;
+    int result = gs_slice_is(of->event->event_type, GS_ROLLBACK_EVENT_TYPE);
+    for (uint32_t i = 0; result == 0 && i < inquiry->unseen.count; i++) {
+        result = may_lift(inquiry, &inquiry->unseen.heads[i]);
+    }
+    if (result <= 0) {
+        return result;
+    }
+    struct gs_expiry expiry;
+    int error = rebuild(inquiry, of->version - 1);
+    const bool was_reported = error == 0 && is_reported(inquiry->state, &expiry);
+    error = error != 0 ? error : gs_aggregate_apply(inquiry->state, &of->change->delta);
+    if (error != 0) {
+        return error;
+    }
+    inquiry->correction = was_reported && is_in_copy(inquiry->state) ? GS_CORRECTION_STATE : GS_CORRECTION_NONE;
+    const gs_hlc winning = is_reported(inquiry->state, &expiry) ? expiry.clock : UINT64_MAX;
+    for (uint32_t i = 0; i < inquiry->unseen.count; i++) {
+        remember(inquiry, &inquiry->unseen.heads[i], of->version, winning);
+    }
+    return 0;
+}
+
+static int find_correction(struct inquiry *inquiry) {
+    const struct gs_published_change *of = inquiry->of;
+    const struct gs_delta *delta = &of->change->delta;
+    if (gs_event_type_has(of->event->event_type, GS_EVENTS_SILENT)) {
+        return deletes_all(delta) ? correct_deletion(inquiry) : 0;
+    }
+    if (gs_event_reports_announcement(of->event)) {
+        bool is_void = false;
+        int error = find_unseen(inquiry, of->head, of->vector);
+        error = error != 0 ? error : check_announcement(inquiry, of->version, &is_void);
+        inquiry->correction = is_void ? GS_CORRECTION_VOID : GS_CORRECTION_NONE;
+        return error;
+    }
+    if (!gs_delta_changes_expiry(delta) || gs_event_type_has(of->event->event_type, GS_EVENTS_EXPIRE)) {
+        return 0;
+    }
+    const int error = find_unseen(inquiry, of->head, of->vector);
+    return error != 0 ? error : correct_renewal(inquiry);
+}
+
+/* Adds a `set` of the aggregate to the array that begins at `start`, or an `unset` if `state` is NULL. */
+static void append_op(struct gs_buffer *out, size_t start, const struct gs_buffer *state) {
+    out->length -= out->failed == 0 ? 1 : 0;
+    gs_buffer_text(out, out->length > start + 1 ? "," : "");
+    gs_buffer_text(out, state != NULL ? "{\"op\":\"set\",\"path\":\"\",\"value\":" : "{\"op\":\"unset\",\"path\":\"\"");
+    if (state != NULL) {
+        gs_buffer_append(out, state->bytes, state->length);
+    }
+    gs_buffer_text(out, "}]");
+}
+
+static int write_ops(struct inquiry *inquiry, struct gs_buffer *out) {
+    static const struct gs_delta none;
+    const struct gs_published_change *of = inquiry->of;
+    const size_t start = out->length;
+    struct gs_buffer state = {0};
+    gs_render_event_ops(of->merges, of->event, inquiry->correction == GS_CORRECTION_VOID ? &none : &of->change->delta,
+                        out);
+    const bool spends = out->length > start + strlen("[]") && deletes_all(&of->change->delta) &&
+                        gs_event_type_has(of->event->event_type, GS_EVENTS_SILENT);
+    const int error = inquiry->correction == GS_CORRECTION_STATE ? gs_aggregate_write_json(inquiry->state, &state) : 0;
+    if (state.length > GS_PUBLISHED_STATE_BYTES_MAX) {
+        inquiry->correction = GS_CORRECTION_OMITTED;
+    } else if (inquiry->correction == GS_CORRECTION_STATE) {
+        append_op(out, start, &state);
+    } else if (inquiry->correction == GS_CORRECTION_UNSET || spends) { /* an increment creates a counter in a copy */
+        append_op(out, start, NULL);
+    }
+    gs_buffer_close(&state);
+    return error != 0 ? error : out->failed;
+}
+
+int gs_published_ops_write(const struct gs_published_change *change, struct gs_buffer *out,
+                           enum gs_correction *ret_correction) {
+    struct inquiry inquiry = {.of = change,
+                              .log = {.reader = change->reader,
+                                      .type = change->change->aggregate_type,
+                                      .id = change->change->aggregate_id,
+                                      .newest = change->unindexed}};
+    int error = change->version > 1 ? find_correction(&inquiry) : 0;
+    inquiry.correction = error == 0 ? inquiry.correction : GS_CORRECTION_NONE;
+    error = error == GS_EIO || error == GS_ENOMEM ? error : write_ops(&inquiry, out);
+    if (error == 0) {
+        *ret_correction = inquiry.correction;
+    }
+    gs_aggregate_free(inquiry.state);
+    gs_vector_close(&inquiry.unseen);
+    gs_aggregate_log_close(&inquiry.log);
+    return error;
+}

@@ -1,0 +1,56 @@
+/* The operations that the feed, histories, workers and SQL show for an event. They add up to the state, although an
+ * announced expiry (node/core/state/expiry.h) shows a deletion that a late write or a renewal can contradict.
+ *
+ * - An announcement shows no deletion if the aggregate stays visible.
+ * - The event that revives an aggregate ends with a `set` of its whole state.
+ * - A silent deletion after late writes ends with an `unset` of the aggregate, or with a `set` of what survives it.
+ *
+ * The result depends only on the log up to the event, so every reader in a region gets the same. If retention or damage
+ * has removed the earlier states, the event is shown without a correction. This module is deterministic. */
+#ifndef GS_NODE_STORE_INDEX_PUBLISHED_OPS_H
+#define GS_NODE_STORE_INDEX_PUBLISHED_OPS_H
+
+#include "node/store/index/aggregate_log.h"
+
+#include <globalstate/merges.h>
+
+enum { GS_PUBLISHED_STATE_BYTES_MAX = 4 * 1024 * 1024, GS_REVIVAL_CACHE_SLOTS = 32768 };
+
+/* Lets most renewals be published without a read. A slot says that the announcements of one origin, up to its last
+ * event in one aggregate, are lifted by no event after `version` whose timestamp is below `clock`. Zero-initialize it,
+ * and use it for one thread. */
+struct gs_revival_cache {
+    struct gs_revival_slot {
+        uint64_t key, version;
+        gs_hlc clock;
+    } slots[GS_REVIVAL_CACHE_SLOTS];
+};
+
+/* One change of an event, and its place in the log. Everything is borrowed. */
+struct gs_published_change {
+    struct gs_history_reader *reader;
+    const struct gs_batch_head *head;
+    const struct gs_event *event;
+    const struct gs_event_change *change;
+    uint64_t version; /* 0 if the event has none any more */
+    const struct gs_version_vector *vector;
+    const struct gs_merged_runs *merges; /* may be NULL */
+    /* Only for the writer of the index, and otherwise NULL: the origins by number - 1, and the change's own entry. */
+    const gs_origin *origins;
+    const struct gs_unindexed *unindexed;
+};
+
+enum gs_correction {
+    GS_CORRECTION_NONE,
+    GS_CORRECTION_VOID,   /* the announcement has no operations */
+    GS_CORRECTION_UNSET,  /* the operations end with the deletion of late writes */
+    GS_CORRECTION_STATE,  /* they end with the whole state */
+    GS_CORRECTION_OMITTED /* they would, but its JSON exceeds GS_PUBLISHED_STATE_BYTES_MAX */
+};
+
+/* Appends the operations as a JSON array. The change must not be of an erased aggregate, unless its delta erases.
+ * Returns 0, GS_EIO or GS_ENOMEM. */
+int gs_published_ops_write(const struct gs_published_change *change, struct gs_buffer *out,
+                           enum gs_correction *ret_correction);
+
+#endif
