@@ -1,22 +1,30 @@
 #include "node/history/expiry_outcome.h"
 
+#include "node/base/assertion.h"
 #include "node/history/locate.h"
 #include "node/model/event_types.h"
 #include "node/model/render/event_changes.h"
 
 #include <globalstate/expiry.h>
 
+#include <string.h>
+
 struct walk {
     struct gs_event_cursor cursor;
     struct gs_versions versions;
-    uint64_t version; /* of the cursor's event */
+    uint8_t names[2][GS_ID_BYTES_MAX]; /* copies, because the walk may evict the record that has the originals */
+    uint64_t version;                  /* of the cursor's event */
     int error;
 };
 
 static void begin(struct walk *walk, const struct gs_past *past, struct gs_slice type, struct gs_slice id,
                   struct gs_history_range range) {
     enum { PAGE = 32 };
+    GS_ASSERT(type.length <= GS_ID_BYTES_MAX && id.length <= GS_ID_BYTES_MAX);
     walk->cursor.past = past;
+    walk->cursor.cache = past->records;
+    type.bytes = memmove(walk->names[0], type.bytes, type.length);
+    id.bytes = memmove(walk->names[1], id.bytes, id.length);
     gs_versions_begin(&walk->versions, past->reader, type, id, range, PAGE);
 }
 
@@ -32,6 +40,10 @@ static bool step(struct walk *walk) {
     return entry != NULL && walk->error == 0;
 }
 
+static bool is_deletion(const struct gs_event *event) {
+    return gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE) && !gs_event_announces_expiry(event);
+}
+
 static bool is_announced(const struct gs_aggregate *state) {
     struct gs_expiry expiry;
     return gs_aggregate_expiry(state, &expiry) && expiry.is_announced;
@@ -45,9 +57,10 @@ static bool is_alive(const struct gs_aggregate *state) {
     return has_data(state) && !is_announced(state);
 }
 
-/* A deletion that leaves a visible aggregate has only removed late writes from a successor, unless it replaces it. */
-static bool ends_aggregate(struct walk *walk, const struct gs_aggregate *state) {
-    if (!is_alive(state) || !gs_slice_is(walk->cursor.event->event_type, GS_EXPIRY_DELETED_EVENT_TYPE)) {
+/* A deletion that leaves a visible aggregate was meant for its predecessor. Only a reuse can leave late writes, which a
+ * further event deletes. */
+static bool ends_aggregate(struct walk *walk, const struct gs_aggregate *state, bool is_later) {
+    if (is_later && gs_slice_is(walk->cursor.event->event_type, GS_EXPIRY_REPLACED_EVENT_TYPE)) {
         return true;
     }
     struct gs_aggregate *rest = gs_aggregate_clone(state, NULL);
@@ -63,7 +76,7 @@ static void follow(struct walk *walk, uint64_t version, struct gs_expiry_outcome
         const struct gs_slice type = walk->cursor.event->event_type;
         const bool announces = gs_event_announces_expiry(walk->cursor.event);
         const bool is_later = walk->version > version;
-        if (gs_event_type_has(type, GS_EVENTS_EXPIRE) && !announces && ends_aggregate(walk, outcome->state)) {
+        if (is_deletion(walk->cursor.event) && ends_aggregate(walk, outcome->state, is_later)) {
             outcome->is_void = outcome->is_void && is_later && !gs_event_type_has(type, GS_EVENTS_SILENT);
             outcome->deletion = walk->version;
             return;
@@ -88,6 +101,8 @@ int gs_expiry_outcome_find(const struct gs_past *past, struct gs_slice type, str
     struct gs_past_state start = {0};
     bool expires = false;
     begin(&walk, past, type, id, (struct gs_history_range){.first = 1, .last = version, .descending = true});
+    type = walk.versions.type;
+    id = walk.versions.id;
     while ((expires || !is_visible || walk.version == 0) && step(&walk) &&
            !gs_event_type_has(walk.cursor.event->event_type, GS_EVENTS_WRITE_DATA)) {
         expires = expires || gs_event_type_has(walk.cursor.event->event_type, GS_EVENTS_EXPIRE);
@@ -116,23 +131,37 @@ int gs_expiry_outcome_find(const struct gs_past *past, struct gs_slice type, str
     return walk.error == GS_EGONE ? 0 : walk.error;
 }
 
-static int find_at(const struct gs_event_cursor *cursor, struct gs_expiry_outcome *ret_outcome) {
-    const struct gs_event_change *change = cursor->event->changes;
-    uint64_t version = 0;
-    int error = gs_event_cursor_version(cursor, change, &version, NULL);
-    if (error == 0 && version > 0) {
-        error = gs_expiry_outcome_find(cursor->past, change->aggregate_type, change->aggregate_id, version, false,
-                                       ret_outcome);
-    }
-    gs_aggregate_free(ret_outcome->state);
-    return error;
-}
-
+/* Most announcements are in effect when they arrive, and no write follows them, which needs no rebuild. */
 int gs_expiry_is_void(const struct gs_event_cursor *cursor, bool *ret_is_void) {
+    const struct gs_event_change *change = cursor->event->changes;
     struct gs_expiry_outcome outcome = {0};
-    const int error = gs_event_announces_expiry(cursor->event) ? find_at(cursor, &outcome) : 0;
+    struct gs_version_vector vector = {0};
+    struct gs_buffer ops = {0};
+    struct walk walk = {0};
+    uint64_t version = 0;
+    enum gs_correction correction = GS_CORRECTION_NONE;
+    walk.error =
+        gs_event_announces_expiry(cursor->event) ? gs_event_cursor_version(cursor, change, &version, &vector) : 0;
+    if (walk.error == 0 && version > 0) {
+        walk.error = gs_event_cursor_write_ops(cursor, change, &ops, &correction);
+        bool is_in_doubt =
+            gs_event_reports_announcement(cursor->event) ? correction != GS_CORRECTION_NONE : vector.count > 1;
+        begin(&walk, cursor->past, change->aggregate_type, change->aggregate_id,
+              (struct gs_history_range){.first = version + 1, .last = UINT64_MAX});
+        while (!is_in_doubt && step(&walk) && !is_deletion(walk.cursor.event)) {
+            is_in_doubt = gs_delta_changes_expiry(&walk.cursor.change->delta);
+        }
+        if (walk.error == 0 && is_in_doubt) {
+            walk.error =
+                gs_expiry_outcome_find(cursor->past, walk.versions.type, walk.versions.id, version, false, &outcome);
+        }
+    }
     *ret_is_void = outcome.is_void;
-    return error;
+    gs_aggregate_free(outcome.state);
+    gs_buffer_close(&ops);
+    gs_version_vector_close(&vector);
+    gs_event_cursor_close(&walk.cursor);
+    return walk.error == GS_EGONE ? 0 : walk.error;
 }
 
 int gs_expiry_corrects_copy(const struct gs_event_cursor *cursor, bool *ret_corrects) {
@@ -160,12 +189,18 @@ int gs_expiry_seek_reinstated(struct gs_event_cursor *cursor) {
     while (!is_found && step(&walk)) {
         is_found = gs_event_reports_announcement(walk.cursor.event);
     }
-    int error = is_found ? find_at(&walk.cursor, &outcome) : walk.error == GS_EGONE ? 0 : walk.error;
+    const uint64_t position = is_found ? walk.cursor.record->position : 0;
+    int error = walk.error == GS_EGONE ? 0 : walk.error;
+    if (is_found) {
+        error =
+            gs_expiry_outcome_find(cursor->past, walk.versions.type, walk.versions.id, walk.version, false, &outcome);
+    }
     if (error == 0) {
         error = outcome.was_void && !outcome.is_void && outcome.deletion == deletion
-                    ? gs_event_cursor_seek(cursor, walk.cursor.record->position, walk.cursor.number)
+                    ? gs_event_cursor_seek(cursor, position, walk.cursor.number)
                     : GS_ENOTFOUND;
     }
+    gs_aggregate_free(outcome.state);
     gs_event_cursor_close(&walk.cursor);
     return error;
 }

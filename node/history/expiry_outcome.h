@@ -1,7 +1,8 @@
 /* What has become of an expiry, as far as this region's log goes (node/core/state/expiry.h).
  *
  * An announcement is *void* while a renewal overrides it. It becomes true again if a reuse of the id deletes the
- * renewed aggregate. The functions are deterministic, and return 0, GS_ECORRUPT, GS_EIO or GS_ENOMEM. */
+ * renewed aggregate. The functions use `past->records` if that is set, which invalidates a cursor with the same cache.
+ * They are deterministic, and return 0, GS_ECORRUPT, GS_EIO or GS_ENOMEM. */
 #ifndef GS_NODE_HISTORY_EXPIRY_OUTCOME_H
 #define GS_NODE_HISTORY_EXPIRY_OUTCOME_H
 

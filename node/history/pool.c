@@ -78,13 +78,18 @@ static int open_reader(const struct gs_history_pool *pool, struct gs_store *stor
     int error = store->methods->open_history(store, ret_reader);
     if (error == 0) {
         (*ret_reader)->erased = pool->erased;
-        (*ret_reader)->revivals = calloc(1, sizeof(struct gs_revival_cache)); /* a reader also works without it */
+        (*ret_reader)->publishing = calloc(1, sizeof(struct gs_publishing_cache));
+    }
+    if (error == 0 && (*ret_reader)->publishing == NULL) {
+        (*ret_reader)->methods->close(*ret_reader);
+        *ret_reader = NULL;
+        return GS_ENOMEM;
     }
     return error;
 }
 
 static void close_reader(struct gs_history_reader *reader) {
-    free(reader->revivals);
+    free(reader->publishing);
     reader->methods->close(reader);
 }
 
@@ -265,6 +270,7 @@ int gs_history_borrow_early(struct gs_history_pool *pool, struct gs_history_read
 }
 
 void gs_history_return(struct gs_history_pool *pool, struct gs_history_reader *reader) {
+    gs_decoded_records_clear(&reader->publishing->records);
     reader->methods->end(reader);
     if (reader->index_is_damaged) {
         reader->index_is_damaged = false;
@@ -333,6 +339,7 @@ int gs_history_renew(struct gs_history_pool *pool, struct gs_history_reader *rea
     uint64_t before = 0;
     uint64_t indexed = 0;
     int error = reader->methods->extent(reader, &last, &before);
+    gs_decoded_records_clear(&reader->publishing->records);
     reader->methods->end(reader);
     if (*is_job) {
         gs_history_end_job(pool);

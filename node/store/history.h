@@ -15,7 +15,7 @@
 
 struct gs_history_reader;
 struct gs_kept_visitor;
-struct gs_revival_cache;
+struct gs_publishing_cache;
 struct gs_split_part;
 struct gs_split_state;
 
@@ -99,7 +99,7 @@ struct gs_history_reader {
     struct gs_erased *erased; /* borrowed, or NULL; the methods ignore it, and node/history hides these aggregates */
     uint64_t generation;      /* gs_history_generation when the reader was lent; the methods ignore it */
     bool index_is_damaged;    /* set by node/history/index_check.h, and reset by the reader's owner */
-    struct gs_revival_cache *revivals; /* borrowed, or NULL; only for index/published_ops.h */
+    struct gs_publishing_cache *publishing; /* borrowed; only index/published_ops.h needs it */
 };
 
 #endif

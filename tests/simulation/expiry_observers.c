@@ -10,6 +10,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -38,7 +39,7 @@ struct observer {
     struct gs_aggregate *state; /* the sum of the deltas, which needs no history code */
     uint64_t version, first;    /* the copy begins with the state of `first` */
     struct copy copy;
-    bool is_gold_inexact; /* concurrent grants with one name count once, and removals leave other regions' rights */
+    bool is_gold_inexact; /* grants with one name count once, and removals and reuses leave other regions' rights */
     struct gs_history_entry events[REPORTS_MAX]; /* of expiries */
     uint32_t event_count, taken;
     bool has_late_write, is_deleted, is_reported, was_told; /* since the lobby was last alive */
@@ -140,6 +141,11 @@ static void apply_event(struct observer *observer, bool is_clients) {
     enum gs_correction correction = GS_CORRECTION_NONE;
     assert_int_equal(gs_event_cursor_write_ops(&observer->cursor, observer->cursor.change, &json, &correction), 0);
     assert_int_equal(gs_json_parse((const char *)json.bytes, json.length, GS_VALUE_DEPTH_MAX, &value, NULL), 0);
+    if (getenv("SIM_DUMP") != NULL) {
+        printf("node %u lobby %s version %llu: %.*s %.*s\n", observer->node, (const char *)observer->id.bytes,
+               (unsigned long long)observer->version, (int)observer->cursor.event->event_type.length,
+               (const char *)observer->cursor.event->event_type.bytes, (int)json.length, (const char *)json.bytes);
+    }
     observer->seen[SIM_SAW_LATE_DELETION] += correction == GS_CORRECTION_UNSET;
     gs_reader_init(&reader, value.bytes, value.length);
     for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0; left--) {
@@ -158,6 +164,8 @@ static void check_copy(struct observer *observer) {
         if (is_exact ? copy->has[i] != state.has[i] || copy->values[i] != state.values[i]
                      : is_deleted && copy->has[i]) {
             fail_at(observer, is_deleted ? "the copy has outlived the lobby" : "the copy differs from the state");
+            printf("/%s is %lld in the copy and %lld in the state\n", names[i], (long long)copy->values[i],
+                   (long long)state.values[i]);
         }
     }
 }
@@ -232,7 +240,9 @@ static void observe_change(struct observer *observer, const struct gs_event *eve
     const bool expires = gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE);
     const bool is_clients = gs_event_type_has(event->event_type, GS_EVENTS_PLAY);
     entry.version = ++observer->version;
+    observer->past.reader->generation += observer->world->plan.seed % 4 == 3; /* as if the cache had lost its facts */
     assert_int_equal(gs_aggregate_apply(observer->state, delta), 0);
+    observer->is_gold_inexact |= gs_slice_is(event->event_type, GS_EXPIRY_REPLACED_EVENT_TYPE);
     observer->is_deleted |= expires && !gs_event_announces_expiry(event);
     observer->is_reported |= gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE);
     if (is_clients && !observer->is_deleted) {
@@ -293,7 +303,7 @@ void sim_observe_expiries(struct sim_world *world, uint32_t node, struct gs_slic
     struct gs_history_reader *reader = sim_log_reader_new(&observer.disk);
     observer.past = (struct gs_past){.reader = reader, .defers_versions = true};
     observer.cursor.past = &observer.past;
-    reader->revivals = world->plan.seed % 4 != 3 ? calloc(1, sizeof *reader->revivals) : NULL;
+    reader->publishing = calloc(1, sizeof *reader->publishing);
     if (!has_worker) {
         struct gs_past_oldest oldest = {0};
         assert_int_equal(reader->methods->begin(reader), 0);
@@ -311,6 +321,7 @@ void sim_observe_expiries(struct sim_world *world, uint32_t node, struct gs_slic
     }
     gs_event_cursor_close(&observer.cursor);
     gs_aggregate_free(observer.state);
-    free(reader->revivals);
+    gs_decoded_records_clear(&reader->publishing->records);
+    free(reader->publishing);
     reader->methods->close(reader);
 }

@@ -2,28 +2,52 @@
 
 enum { PAGE = 256 };
 
-void gs_aggregate_log_close(struct gs_aggregate_log *log) {
-    gs_buffer_close(&log->record);
-    gs_arena_close(&log->arena);
-    log->position = 0;
+static void clear(struct gs_decoded_record *record) {
+    gs_buffer_close(&record->bytes);
+    gs_arena_close(&record->arena);
+    *record = (struct gs_decoded_record){0};
 }
 
-static int decode(struct gs_aggregate_log *log, uint64_t position) {
+void gs_decoded_records_clear(struct gs_decoded_records *records) {
+    for (int i = 0; i <= GS_DECODED_RECORDS; i++) {
+        clear(&records->slots[i]);
+    }
+}
+
+static struct gs_decoded_record *find_decoded(struct gs_decoded_records *records, uint64_t position) {
+    for (int i = 0; i <= GS_DECODED_RECORDS; i++) {
+        if (records->slots[i].position == position && position != 0) {
+            return &records->slots[i];
+        }
+    }
+    return NULL;
+}
+
+/* Moves `bytes` into a slot. */
+static int decode(struct gs_decoded_records *records, uint64_t position, struct gs_buffer *bytes,
+                  struct gs_decoded_record **ret_record) {
+    const uint32_t slot =
+        bytes->length > GS_DECODED_BYTES_MAX ? GS_DECODED_RECORDS : records->next++ % GS_DECODED_RECORDS;
+    struct gs_decoded_record *record = *ret_record = &records->slots[slot];
     struct gs_record parts;
-    int error = gs_record_parse(gs_slice_make(log->record.bytes, log->record.length), &parts);
-    error = error != 0 ? error : gs_batch_read_head(parts.batch.bytes, parts.batch.length, &log->head);
-    error = error != 0 ? error : gs_batch_decode(&log->head, &log->arena, &log->events);
-    error = error != 0 ? error : gs_record_attach(&parts, log->events, log->head.count);
-    log->position = error == 0 ? position : 0;
+    clear(record);
+    record->bytes = *bytes;
+    *bytes = (struct gs_buffer){0};
+    int error = gs_record_parse(gs_slice_make(record->bytes.bytes, record->bytes.length), &parts);
+    error = error != 0 ? error : gs_batch_read_head(parts.batch.bytes, parts.batch.length, &record->head);
+    error = error != 0 ? error : gs_batch_decode(&record->head, &record->arena, &record->events);
+    error = error != 0 ? error : gs_record_attach(&parts, record->events, record->head.count);
+    record->position = error == 0 ? position : 0;
     return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
 }
 
-static int select_event(struct gs_aggregate_log *log, uint64_t number) {
-    for (uint32_t i = 0; number < log->head.count && i < log->events[number].change_count; i++) {
-        const struct gs_event_change *change = &log->events[number].changes[i];
+static int select_event(struct gs_aggregate_log *log, const struct gs_decoded_record *record, uint64_t number) {
+    for (uint32_t i = 0; number < record->head.count && i < record->events[number].change_count; i++) {
+        const struct gs_event_change *change = &record->events[number].changes[i];
         if (gs_slice_compare(change->aggregate_id, log->id) == 0 &&
             gs_slice_compare(change->aggregate_type, log->type) == 0) {
-            log->event = &log->events[number];
+            log->event = &record->events[number];
+            log->head = &record->head;
             log->delta = &change->delta;
             return 0;
         }
@@ -32,13 +56,12 @@ static int select_event(struct gs_aggregate_log *log, uint64_t number) {
 }
 
 static int visit(struct gs_aggregate_log *log, const struct gs_history_entry *entry) {
-    int error = 0;
-    if (log->position != entry->position) {
-        gs_aggregate_log_close(log);
-        error = log->reader->methods->record(log->reader, entry->position, &log->record);
-        error = error != 0 ? error : decode(log, entry->position);
-    }
-    return error != 0 ? error : select_event(log, entry->event);
+    struct gs_decoded_record *record = find_decoded(log->records, entry->position);
+    struct gs_buffer bytes = {0};
+    int error = record != NULL ? 0 : log->reader->methods->record(log->reader, entry->position, &bytes);
+    error = error != 0 || record != NULL ? error : decode(log->records, entry->position, &bytes, &record);
+    gs_buffer_close(&bytes);
+    return error != 0 ? error : select_event(log, record, entry->event);
 }
 
 /* Lists all `count` versions from `first` on. */
@@ -62,11 +85,20 @@ int gs_aggregate_log_seek(struct gs_aggregate_log *log, uint64_t version) {
 }
 
 int gs_aggregate_log_find(struct gs_aggregate_log *log, const gs_origin *origin, uint64_t seq) {
+    for (const struct gs_decoded_record *it = log->records->slots; it <= log->records->slots + GS_DECODED_RECORDS;
+         it++) {
+        if (it->position != 0 && gs_origin_equal(&it->head.origin, origin) &&
+            seq - it->head.first_seq < it->head.count) {
+            return select_event(log, it, seq - it->head.first_seq);
+        }
+    }
+    struct gs_decoded_record *record = NULL;
+    struct gs_buffer bytes = {0};
     uint64_t position = 0;
-    gs_aggregate_log_close(log);
-    int error = log->reader->methods->origin_record(log->reader, origin, seq, &log->record, &position);
-    error = error != 0 ? error : decode(log, position);
-    return error != 0 ? error : select_event(log, seq - log->head.first_seq);
+    int error = log->reader->methods->origin_record(log->reader, origin, seq, &bytes, &position);
+    error = error != 0 ? error : decode(log->records, position, &bytes, &record);
+    gs_buffer_close(&bytes);
+    return error != 0 ? error : select_event(log, record, seq - record->head.first_seq);
 }
 
 int gs_aggregate_log_rebuild(struct gs_aggregate_log *log, uint64_t version, struct gs_aggregate **ret_state) {

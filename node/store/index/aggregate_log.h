@@ -15,21 +15,34 @@ struct gs_unindexed {
     const struct gs_unindexed *previous; /* of the same aggregate, or NULL */
 };
 
-/* The caller zeroes it, and sets the first four members, which are borrowed. */
+enum { GS_DECODED_RECORDS = 16, GS_DECODED_BYTES_MAX = 1024 * 1024 };
+
+/* Recently used records, because many aggregates expire in the same batches. Zero-initialize it, and clear it before
+ * the reader's transaction ends. Of the records above GS_DECODED_BYTES_MAX, it holds only one. */
+struct gs_decoded_records {
+    struct gs_decoded_record {
+        uint64_t position; /* 0 if the slot is empty */
+        struct gs_buffer bytes;
+        struct gs_arena arena;
+        struct gs_batch_head head;
+        struct gs_event *events;
+    } slots[GS_DECODED_RECORDS + 1];
+    uint32_t next; /* the slot to replace */
+};
+
+void gs_decoded_records_clear(struct gs_decoded_records *records);
+
+/* The caller sets the first five members, which are borrowed. */
 struct gs_aggregate_log {
     struct gs_history_reader *reader;
+    struct gs_decoded_records *records;
     struct gs_slice type, id;
     const struct gs_unindexed *newest; /* may be NULL */
 
-    /* The current event and its change to the aggregate. They are valid until the next call. */
+    /* The current event, its batch, and its change to the aggregate. They are valid until the next call. */
     const struct gs_event *event;
+    const struct gs_batch_head *head;
     const struct gs_delta *delta;
-    struct gs_batch_head head;
-
-    uint64_t position; /* private, like the following members; that of the decoded record, or 0 */
-    struct gs_buffer record;
-    struct gs_arena arena;
-    struct gs_event *events;
 };
 
 /* These functions return GS_ENOTFOUND if retention has removed what they need, and the errors of the reader. */
@@ -40,6 +53,5 @@ int gs_aggregate_log_seek(struct gs_aggregate_log *log, uint64_t version);
 int gs_aggregate_log_find(struct gs_aggregate_log *log, const gs_origin *origin, uint64_t seq);
 /* Rebuilds the state of `version`, which the caller frees. */
 int gs_aggregate_log_rebuild(struct gs_aggregate_log *log, uint64_t version, struct gs_aggregate **ret_state);
-void gs_aggregate_log_close(struct gs_aggregate_log *log);
 
 #endif

@@ -1,5 +1,6 @@
 #include "node/store/index/published_ops.h"
 
+#include "node/base/assertion.h"
 #include "node/model/commands/write.h"
 #include "node/model/event_types.h"
 #include "node/model/render/event_changes.h"
@@ -35,8 +36,9 @@ static bool is_in_copy(const struct gs_aggregate *state) {
 }
 
 /* A batch names only the dependencies that have changed, so the result can include events that its writer had. */
-static int find_unseen(struct inquiry *inquiry, const struct gs_batch_head *head, const struct gs_version_vector *all) {
+static int find_unseen(struct inquiry *inquiry, const struct gs_batch_head *head) {
     const struct gs_published_change *of = inquiry->of;
+    const struct gs_version_vector *all = of->vector;
     int error = 0;
     inquiry->unseen.count = 0;
     for (uint32_t i = 0; error == 0 && all->count > 1 && i < all->count; i++) {
@@ -57,44 +59,8 @@ static int find_unseen(struct inquiry *inquiry, const struct gs_batch_head *head
     return error;
 }
 
-static int rebuild(struct inquiry *inquiry, uint64_t version) {
-    gs_aggregate_free(inquiry->state);
-    inquiry->state = NULL;
-    return gs_aggregate_log_rebuild(&inquiry->log, version, &inquiry->state);
-}
-
-/* An announcement is in effect if its writer had all earlier events. `inquiry->unseen` must be that of its batch. */
-static int check_announcement(struct inquiry *inquiry, uint64_t version, bool *ret_is_void) {
-    const int error = inquiry->unseen.count > 0 ? rebuild(inquiry, version) : 0;
-    *ret_is_void = error == 0 && inquiry->unseen.count > 0 && is_in_copy(inquiry->state);
-    return error;
-}
-
-/* The copy is empty already if no data has been written since an announcement that was in effect. */
-static int correct_deletion(struct inquiry *inquiry) {
-    const struct gs_published_change *of = inquiry->of;
-    struct gs_aggregate_log *log = &inquiry->log;
-    bool needs_state = true;
-    int error = 0;
-    for (uint64_t version = of->version - 1; version > 0 && of->version - version <= SKIPPED_MAX; version--) {
-        error = gs_aggregate_log_seek(log, version);
-        if (error == 0 && gs_event_reports_announcement(log->event)) {
-            error = find_unseen(inquiry, &log->head, of->vector);
-            error = error != 0 ? error : check_announcement(inquiry, version, &needs_state);
-            break;
-        }
-        if (error != 0 || gs_event_type_has(log->event->event_type, GS_EVENTS_WRITE_DATA)) {
-            break;
-        }
-    }
-    if (error == GS_ENOTFOUND || (error == 0 && needs_state)) {
-        error = rebuild(inquiry, of->version);
-        inquiry->correction = error == 0 && is_in_copy(inquiry->state) ? GS_CORRECTION_STATE : GS_CORRECTION_UNSET;
-    }
-    return error;
-}
-
-static struct gs_revival_slot *find_slot(const struct inquiry *inquiry, const struct gs_head *last, uint64_t *ret_key) {
+static struct gs_publishing_fact *find_fact(const struct inquiry *inquiry, const struct gs_head *last,
+                                            uint64_t *ret_key) {
     const struct gs_aggregate_log *log = &inquiry->log;
     const struct gs_slice parts[] = {{last->origin.bytes, GS_ORIGIN_SIZE}, log->type, log->id};
     uint64_t keys[2] = {last->seq, log->reader->generation};
@@ -102,24 +68,76 @@ static struct gs_revival_slot *find_slot(const struct inquiry *inquiry, const st
         crypto_shorthash((uint8_t *)ret_key, parts[i].bytes, parts[i].length, (const uint8_t *)keys);
         keys[0] = *ret_key;
     }
-    return log->reader->revivals != NULL ? &log->reader->revivals->slots[*ret_key % GS_REVIVAL_CACHE_SLOTS] : NULL;
+    return &log->reader->publishing->facts[*ret_key % GS_PUBLISHING_FACTS];
 }
 
 static void remember(const struct inquiry *inquiry, const struct gs_head *last, uint64_t version, gs_hlc clock) {
     uint64_t key = 0;
-    struct gs_revival_slot *slot = find_slot(inquiry, last, &key);
-    if (slot != NULL) {
-        *slot = (struct gs_revival_slot){.key = key, .version = version, .clock = clock};
+    struct gs_publishing_fact *fact = find_fact(inquiry, last, &key);
+    *fact = (struct gs_publishing_fact){.key = key, .version = version, .clock = clock};
+}
+
+static int rebuild(struct inquiry *inquiry, uint64_t version) {
+    gs_aggregate_free(inquiry->state);
+    inquiry->state = NULL;
+    return gs_aggregate_log_rebuild(&inquiry->log, version, &inquiry->state);
+}
+
+/* An event has its plain effect if its writer had all earlier ones. `inquiry->unseen` must be that of its batch. */
+static int check_survival(struct inquiry *inquiry, uint64_t version, bool *ret_survives) {
+    const int error = inquiry->unseen.count > 0 ? rebuild(inquiry, version) : 0;
+    *ret_survives = error == 0 && inquiry->unseen.count > 0 && is_in_copy(inquiry->state);
+    return error;
+}
+
+/* Finds the announcement after which no data has been written. The result is 0 if there is none. */
+static int find_announcement(struct inquiry *inquiry, uint64_t *ret_version) {
+    struct gs_aggregate_log *log = &inquiry->log;
+    const uint64_t newest = inquiry->of->version - 1;
+    *ret_version = 0;
+    for (uint64_t version = newest; version > 0 && newest - version < SKIPPED_MAX; version--) {
+        const int error = gs_aggregate_log_seek(log, version);
+        if (error != 0 || gs_event_type_has(log->event->event_type, GS_EVENTS_WRITE_DATA)) {
+            return error == GS_ENOTFOUND ? 0 : error;
+        }
+        if (gs_event_reports_announcement(log->event)) {
+            *ret_version = version;
+            return find_unseen(inquiry, log->head);
+        }
     }
+    return 0;
+}
+
+/* The copy is empty already if no data has been written since an announcement that was in effect. */
+static int correct_silent_deletion(struct inquiry *inquiry) {
+    const struct gs_published_change *of = inquiry->of;
+    uint64_t announcement = 0;
+    bool has_copy = true;
+    int error = find_announcement(inquiry, &announcement);
+    if (error == 0 && announcement > 0) {
+        if (inquiry->unseen.count == 0) {
+            return 0;
+        }
+        error = check_survival(inquiry, announcement, &has_copy);
+    }
+    if (error == 0 && announcement == of->version - 1 && announcement > 0) {
+        error = gs_aggregate_apply(inquiry->state, &of->change->delta);
+    } else if (error == 0 || error == GS_ENOTFOUND) {
+        has_copy = has_copy || error != 0;
+        error = rebuild(inquiry, of->version);
+    }
+    inquiry->correction = error == 0 && is_in_copy(inquiry->state) ? GS_CORRECTION_STATE
+                          : has_copy                               ? GS_CORRECTION_UNSET
+                                                                   : GS_CORRECTION_NONE;
+    return error;
 }
 
 /* Returns 1 if the event may lift an announcement of that origin. No region accepts a write while its announcement is
  * in effect. */
 static int may_lift(struct inquiry *inquiry, const struct gs_head *last) {
     uint64_t key = 0;
-    const struct gs_revival_slot *slot = find_slot(inquiry, last, &key);
-    if (slot != NULL && slot->key == key && slot->version < inquiry->of->version &&
-        inquiry->of->event->clock < slot->clock) {
+    const struct gs_publishing_fact *fact = find_fact(inquiry, last, &key);
+    if (fact->key == key && fact->version < inquiry->of->version && inquiry->of->event->clock < fact->clock) {
         return 0;
     }
     const int error = gs_aggregate_log_find(&inquiry->log, &last->origin, last->seq);
@@ -159,19 +177,20 @@ static int find_correction(struct inquiry *inquiry) {
     const struct gs_published_change *of = inquiry->of;
     const struct gs_delta *delta = &of->change->delta;
     if (gs_event_type_has(of->event->event_type, GS_EVENTS_SILENT)) {
-        return deletes_all(delta) ? correct_deletion(inquiry) : 0;
+        return deletes_all(delta) && of->vector->count > 1 ? correct_silent_deletion(inquiry) : 0;
     }
-    if (gs_event_reports_announcement(of->event)) {
-        bool is_void = false;
-        int error = find_unseen(inquiry, of->head, of->vector);
-        error = error != 0 ? error : check_announcement(inquiry, of->version, &is_void);
-        inquiry->correction = is_void ? GS_CORRECTION_VOID : GS_CORRECTION_NONE;
+    if (gs_slice_is(of->event->event_type, GS_EXPIRED_EVENT_TYPE)) {
+        const bool announces = gs_event_announces_expiry(of->event);
+        bool survives = false;
+        int error = announces || deletes_all(delta) ? find_unseen(inquiry, of->head) : 0;
+        error = error != 0 ? error : check_survival(inquiry, of->version, &survives);
+        inquiry->correction = !survives ? GS_CORRECTION_NONE : announces ? GS_CORRECTION_VOID : GS_CORRECTION_STATE;
         return error;
     }
     if (!gs_delta_changes_expiry(delta) || gs_event_type_has(of->event->event_type, GS_EVENTS_EXPIRE)) {
         return 0;
     }
-    const int error = find_unseen(inquiry, of->head, of->vector);
+    const int error = find_unseen(inquiry, of->head);
     return error != 0 ? error : correct_renewal(inquiry);
 }
 
@@ -209,8 +228,10 @@ static int write_ops(struct inquiry *inquiry, struct gs_buffer *out) {
 
 int gs_published_ops_write(const struct gs_published_change *change, struct gs_buffer *out,
                            enum gs_correction *ret_correction) {
+    GS_ASSERT(change->reader->publishing != NULL);
     struct inquiry inquiry = {.of = change,
                               .log = {.reader = change->reader,
+                                      .records = &change->reader->publishing->records,
                                       .type = change->change->aggregate_type,
                                       .id = change->change->aggregate_id,
                                       .newest = change->unindexed}};
@@ -222,6 +243,5 @@ int gs_published_ops_write(const struct gs_published_change *change, struct gs_b
     }
     gs_aggregate_free(inquiry.state);
     gs_vector_close(&inquiry.unseen);
-    gs_aggregate_log_close(&inquiry.log);
     return error;
 }

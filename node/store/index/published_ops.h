@@ -2,8 +2,9 @@
  * announced expiry (node/core/state/expiry.h) shows a deletion that a late write or a renewal can contradict.
  *
  * - An announcement shows no deletion if the aggregate stays visible.
- * - The event that revives an aggregate ends with a `set` of its whole state.
- * - A silent deletion after late writes ends with an `unset` of the aggregate, or with a `set` of what survives it.
+ * - The event that revives an aggregate ends with a `set` of its whole state, and so does a deletion that data
+ * survives.
+ * - A silent deletion after late writes ends with an `unset` of the aggregate, unless data survives it.
  *
  * The result depends only on the log up to the event, so every reader in a region gets the same. If retention or damage
  * has removed the earlier states, the event is shown without a correction. This module is deterministic. */
@@ -14,21 +15,22 @@
 
 #include <globalstate/merges.h>
 
-enum { GS_PUBLISHED_STATE_BYTES_MAX = 4 * 1024 * 1024, GS_REVIVAL_CACHE_SLOTS = 32768 };
+enum { GS_PUBLISHED_STATE_BYTES_MAX = 4 * 1024 * 1024, GS_PUBLISHING_FACTS = 32768 };
 
-/* Lets most renewals be published without a read. A slot says that the announcements of one origin, up to its last
- * event in one aggregate, are lifted by no event after `version` whose timestamp is below `clock`. Zero-initialize it,
- * and use it for one thread. */
-struct gs_revival_cache {
-    struct gs_revival_slot {
+/* Lets a reader publish most events without reading others. Zero-initialize it. */
+struct gs_publishing_cache {
+    struct gs_decoded_records records;
+    /* A fact is about an origin's last event in an aggregate: no event after `version` with a timestamp below `clock`
+     * lifts that origin's announcements. */
+    struct gs_publishing_fact {
         uint64_t key, version;
         gs_hlc clock;
-    } slots[GS_REVIVAL_CACHE_SLOTS];
+    } facts[GS_PUBLISHING_FACTS];
 };
 
 /* One change of an event, and its place in the log. Everything is borrowed. */
 struct gs_published_change {
-    struct gs_history_reader *reader;
+    struct gs_history_reader *reader; /* it must have a cache */
     const struct gs_batch_head *head;
     const struct gs_event *event;
     const struct gs_event_change *change;

@@ -223,12 +223,15 @@ uint64_t gs_pg_vector_seq(const struct gs_version_vector *vector, uint32_t origi
 
 static int render_ops(struct gs_pg_slice *slice, const struct gs_pg_event *row, const struct gs_unindexed *entry) {
     struct gs_pg_projector *projector = slice->projector;
-    slice->reader = slice->reader != NULL ? slice->reader : gs_pg_reader_new(&projector->link);
-    projector->revivals = projector->revivals != NULL ? projector->revivals : calloc(1, sizeof *projector->revivals);
+    projector->publishing =
+        projector->publishing != NULL ? projector->publishing : calloc(1, sizeof *projector->publishing);
+    if (slice->reader == NULL && projector->publishing != NULL) {
+        slice->reader = gs_pg_reader_new(&projector->link);
+    }
     if (slice->reader == NULL) {
         return GS_ENOMEM;
     }
-    slice->reader->revivals = projector->revivals;
+    slice->reader->publishing = projector->publishing;
     const struct gs_published_change published = {.reader = slice->reader,
                                                   .head = slice->head,
                                                   .event = row->event,
@@ -319,6 +322,7 @@ struct gs_projection_sink gs_pg_slice_sink(struct gs_pg_slice *slice) {
 
 void gs_pg_slice_close(struct gs_pg_slice *slice) {
     if (slice->reader != NULL) {
+        gs_decoded_records_clear(&slice->reader->publishing->records);
         slice->reader->methods->close(slice->reader);
     }
     gs_arena_close(&slice->names);

@@ -76,8 +76,8 @@ static int load_origins(struct gs_pg_projector *projector) {
 
 static void forget(struct gs_pg_projector *projector) {
     gs_pg_forget_aggregates(projector);
-    free(projector->revivals);
-    projector->revivals = NULL;
+    free(projector->publishing);
+    projector->publishing = NULL;
     if (gs_pg_event_format(projector)->forget != NULL) {
         gs_pg_event_format(projector)->forget(projector);
     }

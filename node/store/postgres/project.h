@@ -44,14 +44,14 @@ struct gs_pg_projector {
     struct gs_buffer months; /* int each, year × 12 + month: partitions that are known to be there */
     struct gs_base base;     /* of the log; it moves on behind the projection only */
     struct {
-        uint64_t position;             /* the search for the next segment begins after it */
-        uint64_t deleted_rows;         /* since the last VACUUM */
-        uint64_t vacuum_ms;            /* the earliest time of the next one */
-    } segments;                        /* of compact/log_write.c */
-    struct gs_table aggregates;        /* recently changed ones, as they are stored: see gs_pg_know_aggregate */
-    struct gs_pg_labels *labels;       /* owned by the compact format, or NULL */
-    struct gs_revival_cache *revivals; /* owned, or NULL */
-    atomic_bool needs_tidying;         /* another thread sets this after retention has removed events */
+        uint64_t position;                  /* the search for the next segment begins after it */
+        uint64_t deleted_rows;              /* since the last VACUUM */
+        uint64_t vacuum_ms;                 /* the earliest time of the next one */
+    } segments;                             /* of compact/log_write.c */
+    struct gs_table aggregates;             /* recently changed ones, as they are stored: see gs_pg_know_aggregate */
+    struct gs_pg_labels *labels;            /* owned by the compact format, or NULL */
+    struct gs_publishing_cache *publishing; /* owned, or NULL */
+    atomic_bool needs_tidying;              /* another thread sets this after retention has removed events */
 };
 
 /* One slice. GS_ESTORE (not done; the trouble is in the link), GS_ECORRUPT (a record), GS_ENOMEM. `ret_more`: there is

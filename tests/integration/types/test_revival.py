@@ -329,7 +329,7 @@ class TwoRegions(unittest.TestCase):
         self.assert_published("auction/stays", [], RENEWED)
         self.assertEqual(get(self.eu, "/state/auction/ends?atVersion=5")["expired"],
                          {"state": {"host": "winner", "turn": 1}, "final": True})
-        succeed(self.eu.call("POST", "/state/auction/ends/erase", {}))
+        succeed(self.eu.call("POST", "/state/auction/ends/erase", {"reason": "requested"}))
         self.assertEqual(self.eu.call("GET", "/state/auction/ends?atVersion=5").status, 410)
 
     def test_past_states_show_an_announcement_like_its_deletion(self):
