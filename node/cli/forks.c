@@ -1,8 +1,10 @@
-/* `globalstate forks`: origins that have signed two histories; `forks decide`: which one is kept. */
+/* `globalstate forks`: origins that have signed two histories; `forks decide`: which one is kept. `forks repeat` and
+ * `forks dismiss` settle the lost writes. */
 #include "node/base/items.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/connection.h"
+#include "node/cli/lost_writes.h"
 #include "node/cli/options.h"
 #include "node/cli/request.h"
 #include "node/cli/shards.h"
@@ -222,13 +224,14 @@ static int list(struct gs_shards *shards, const struct search *search, bool json
 int gs_cli_forks(int argc, char **argv) {
     struct choice choice = {0};
     struct search search = {0};
+    struct gs_cli_settlement settlement = {0};
     const char *words[2] = {NULL, NULL};
     struct gs_shards shards = {.command = "forks"};
     bool json = false;
     bool all_regions = false;
     struct gs_option options[] = {
         gs_option_url(&shards, GS_URL_HELP),
-        gs_option_token_file(&shards, GS_TOKEN_HELP "; decide requires scope admin"),
+        gs_option_token_file(&shards, GS_TOKEN_HELP "; decide, repeat and dismiss require scope admin"),
         {"keep", "decide: hash of the branch to keep (default: the lower hash)", .value = &choice.keep},
         {"others", "decide: import (write them again as new events) or drop the events of the other branches",
          .value = &choice.others},
@@ -237,21 +240,40 @@ int gs_cli_forks(int argc, char **argv) {
         gs_option_json(&json),
         {"all-regions", "with --json: also list the lost writes of other regions, as the text does",
          .flag = &all_regions},
-        {"actor", "list only the lost writes of this subject, such as player:ada", .value = &search.actor},
-        {"type", "list only the lost writes that change an aggregate of this type", .value = &search.type},
-        {"id", "list only the lost writes that change an aggregate with this id", .value = &search.id},
+        {"actor", "select only the lost writes of this subject, such as player:ada", .value = &search.actor},
+        {"type", "select only the lost writes that change an aggregate of this type", .value = &search.type},
+        {"id", "select only the lost writes that change an aggregate with this id", .value = &search.id},
         {"offset", "number of lost writes to skip", .value = &search.offset},
+        {"event", "repeat, dismiss: select only the lost write with this event id", .value = &settlement.event},
+        {"confirm", "repeat --event: also repeat a write that is unconfirmed", .flag = &settlement.confirms},
+        {"yes", "repeat, dismiss: apply the changes (default: only show a preview)", .flag = &settlement.applies},
         gs_option_shard(&shards, GS_SHARD_HELP_ONE),
         {0},
     };
-    const uint32_t count = gs_options_parse("forks", "[decide ORIGIN --others import|drop --reason TEXT] [--url URL] …",
-                                            argc, argv, options, words, 2);
+    const uint32_t count = gs_options_parse(
+        "forks", "[repeat [--yes] | dismiss [--yes] | decide ORIGIN --others import|drop --reason TEXT] [--url URL] …",
+        argc, argv, options, words, 2);
     bool decides = count == 2 && strcmp(words[0], "decide") == 0;
-    if (count > 0 && !decides) {
-        return gs_cli_usage("forks", "expected no arguments, or decide ORIGIN");
+    settlement.dismisses = count == 1 && strcmp(words[0], "dismiss") == 0;
+    const bool repeats = count == 1 && strcmp(words[0], "repeat") == 0;
+    const bool settles = repeats || settlement.dismisses;
+    if (count > 0 && !decides && !settles) {
+        return gs_cli_usage("forks", "expected no arguments, repeat, dismiss, or decide ORIGIN");
+    }
+    if (settles ? search.offset != NULL : settlement.event != NULL || settlement.applies) {
+        return gs_cli_usage("forks", "--event and --yes are only for repeat and dismiss, and --offset is not");
+    }
+    if (settlement.confirms && (!repeats || settlement.event == NULL)) {
+        return gs_cli_usage("forks", "--confirm applies to one write: use repeat --event ID --confirm");
     }
     if (!gs_connection_read_token(&shards)) {
         return 1;
+    }
+    if (settles) {
+        settlement.actor = search.actor;
+        settlement.type = search.type;
+        settlement.id = search.id;
+        return gs_cli_settle_lost_writes(&shards, &settlement, json);
     }
     return decides ? decide(&shards, words[1], &choice, json) : list(&shards, &search, json, all_regions);
 }

@@ -44,6 +44,7 @@ globalstate_exe = executable(
     'export.c',
     'files.c',
     'forks.c',
+    'lost_writes.c',
     'hand_over.c',
     'home.c',
     'http_client.c',

@@ -103,7 +103,7 @@ void gs_core_free(struct gs_core *core) {
 
 static int restore(struct gs_core *core, const struct gs_core_event *event) {
     if (event->restore.base != NULL) {
-        return gs_base_restore(core, event->restore.base, event->restore.position);
+        return gs_base_restore(core, event->restore.base, event->restore.position, event->restore.base_clock);
     }
     if (event->restore.staged != NULL) {
         return gs_staged_restore(core, event->restore.staged, event->restore.position);

@@ -220,6 +220,7 @@ struct gs_core_event {
             enum gs_keep_journal journal;
             uint64_t first, last;
             uint64_t low, position; /* … else the checkpoint */
+            gs_hlc base_clock;      /* with `base`: the latest timestamp of its events */
             struct gs_slice bytes;
         } restore;      /* RESTORE; borrowed */
         int kept;       /* KEPT: 0 or GS_E… */

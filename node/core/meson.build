@@ -85,6 +85,8 @@ core_lib = static_library(
     'forks/merge.c',
     'forks/merge_plan.c',
     'forks/old_deps.c',
+    'forks/repeat_gate.c',
+    'forks/repeat_plan.c',
     'forks/saved_records.c',
     'home/accessors.c',
     'home/agree.c',

@@ -28,6 +28,7 @@ dashboard_page = files(
   'page/links.js',
   'page/live.js',
   'page/lookup.js',
+  'page/lost.js',
   'page/main.js',
   'page/map.js',
   'page/merged.js',

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { MARKUP, axe, browser, confirm, eventually, fail, go, heading, leave, look, reasonsOf, request, see, settings, submit, tell, visit, withSlowNode } from "./harness.mjs";
 import { actions } from "./actions.mjs";
+import { lost } from "./lost.mjs";
 import { players } from "./players.mjs";
 import { presentation } from "./presentation.mjs";
 import { raid } from "./raid.mjs";
@@ -373,6 +374,6 @@ async function run(...groups) {
 
 await run(support, players, presentation, operator);
 await tell("end writes"); // The other groups need no writes in the background.
-await run(raid, theft, large, longList, byTheStream, actions, inTrouble, standby);
+await run(raid, theft, large, longList, byTheStream, actions, inTrouble, lost, standby);
 await browser.close();
 process.exit(0);

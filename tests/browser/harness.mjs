@@ -1,6 +1,6 @@
 // What all browser scenarios share. test_dashboard.py passes the settings as JSON, and acts on the words that `tell`
-// writes: "cut" disconnects ap-south, "heal" reconnects it, "forked" and "ahead" start a faulty cluster, "over" stops it.
-// "standby" starts a region with a standby, "hand over" stops its active process, and "no standby" stops the region.
+// writes: "cut" disconnects ap-south, "heal" reconnects it, "forked", "ahead" and "suspended" start a faulty cluster,
+// "over" stops it. "standby" starts a region with a standby, "hand over" stops its active process, and "no standby" stops the region.
 // "deploy" deploys a revision with the action `ring`.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -123,8 +123,8 @@ export async function confirm(page, button, reason) {
 }
 
 /** The reasons of the audit entries for a path, oldest first. */
-export async function reasonsOf(path, kind) {
-  const { entries } = await request("GET", `/audit?kind=${kind}&target=${encodeURIComponent(path)}`);
+export async function reasonsOf(path, kind, to = node) {
+  const { entries } = await request("GET", `/audit?kind=${kind}&target=${encodeURIComponent(path)}`, undefined, to);
   return entries.filter((one) => one.status !== 503).flatMap((one) => one.reason ?? []).reverse();
 }
 

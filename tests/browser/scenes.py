@@ -10,6 +10,7 @@ import threading
 from typing import Any
 
 from support.cluster import REGIONS, Cluster, Node, token, wait_for
+from support.forwarder import Network
 from support.timed_node import TimedNode
 
 TRACE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "data", "battles.jsonl.gz")
@@ -119,6 +120,36 @@ def forked(program: str) -> Cluster:
             shutil.copytree(copy, data)
             cluster[EU].reboot()
     cluster[US].start()
+    return cluster
+
+
+def suspended(program: str) -> Cluster:
+    """A suspension of ap-south has lost two rewards, a title that has changed since, and a purchase that Ada can no
+    longer afford."""
+    network = Network()
+    cluster = Cluster(program, network=network, GS_ACK_INTERVAL="200", GS_CLOSE_AFTER="1000")
+    lost, heir = cluster[AP], cluster[US]
+
+    def title(text: str) -> dict[str, Any]:
+        return {"op": "set", "path": "/title", "value": text}
+
+    cluster.wait_linked()
+    send(lost, "PUT", "/schema/hero", {"writes": "home"}, 200)
+    wait_for("homes", lambda: lost.call("GET", "/state/hero/ada/home").json.get("agreed"), SECONDS)
+    send(lost, "PUT", "/actions/buy", {"source": """function run(ctx, a)
+        if ctx.read("hero", "ada").gold < 60 then ctx.reject("<img src=x onerror=alert(1)>") end
+        ctx.change("hero", "ada", {{op = "increment", path = "/gold", by = -60}}) end"""}, 200)
+    post(lost, [event("hero/" + name, "joined", gain(100)) for name in ("ada", "bob")])
+    cluster.wait_converged(SECONDS)
+    network.isolate(AP)
+    for key, (path, body) in enumerate((("/events", event("hero/ada", "quest.done", gain(5))), ("/actions/buy", {}),
+                                        ("/events", event("hero/ada", "promoted", title("Knight"))),
+                                        ("/events", event("hero/bob", "quest.done", gain(7))))):
+        assert lost.call("POST", path, body, {"Idempotency-Key": str(key)}).status in (200, 201)
+    wait_for("the suspension", lambda: heir.call("POST", f"/peers/{AP}/suspend").status == 200, SECONDS)
+    post(heir, [event("hero/ada", "promoted", title("Duke"), gain(-90))])
+    network.heal()
+    wait_for("the list", lambda: heir.call("GET", "/forks?allRegions=true").json["imports"]["refused"], SECONDS)
     return cluster
 
 

@@ -14,8 +14,8 @@ import scenes
 from support import npm, standbys
 
 PROGRAM, FOLDER = map(os.path.abspath, sys.argv[1:3])
-SCRIPTS = ("actions.mjs", "dashboard.mjs", "harness.mjs", "players.mjs", "presentation.mjs", "raid.mjs",
-           "support.mjs", "theft.mjs")
+SCRIPTS = ("actions.mjs", "dashboard.mjs", "harness.mjs", "lost.mjs", "players.mjs", "presentation.mjs",
+           "raid.mjs", "support.mjs", "theft.mjs")
 MARKUP = "<img src=x onerror=alert(1)>"
 RAIDER = "<i>bot23</i>"
 
@@ -73,7 +73,7 @@ def answer(cluster, network, browser, end_writes):
                 write(cluster[region], "bag/ada", {"op": "add", "path": "/items", "value": f"gem of {region}"})
         elif line == "heal\n":
             network.heal()
-        elif line in ("forked\n", "ahead\n"):
+        elif line in ("forked\n", "ahead\n", "suspended\n"):
             troubled = getattr(scenes, line.strip())(PROGRAM)
         elif line == "end writes\n":
             end_writes()

@@ -154,6 +154,8 @@ process_tests = [
   ['planned_closing', files('membership/test_planned_closing.py'), [], 120],
   ['return', files('membership/test_return.py'), ['Return'], 400],
   ['lost_writes', files('membership/test_lost_writes.py'), [], 240],
+  ['repeat_rules', files('membership/test_repeat.py'), ['Rules'], 240],
+  ['repeat_proof', files('membership/test_repeat.py'), ['Proof'], 240],
   ['suspension_standbys', files('membership/test_suspension_features.py'), ['Standbys'], 600],
   ['suspension_drains', files('membership/test_suspension_features.py'), ['Drains'], 600],
   ['suspension_shards', files('membership/test_suspension_features.py'), ['Shards'], 600],

@@ -19,6 +19,7 @@ UNREACHED = {"gone", "http_version_not_supported", "bad_request", "head_too_larg
 NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "getHistory", "findHistory", "getFeed",
              "rollBackState", "listAudit", "listConflicts", "listQuarantine", "getQuarantined", "releaseQuarantined",
              "listForks", "getFork", "decideFork", "dismissLostWrites", "getStateAnalytics", "getEventAnalytics",
+             "repeatLostWrites", "dismissMatchingLostWrites",
              "listSchemas", "listViolations", "getSchema", "putSchema", "deleteSchema", "checkRules", "getCheck",
              "deleteCheck", "rollBackEvents", "findRollbackConsequences",
              "listSyncs", "postSync", "getSync", "deleteSync", "retirePeer", "exportSubject",

@@ -147,6 +147,8 @@ CASES = {
     "getFork": reads(404, "/forks/" + NO_ID),
     "decideFork": [(f"/forks/{NO_ID}/decide", {"others": "drop", "reason": "none"}, 403)],
     "dismissLostWrites": reads(403, f"/forks/{NO_ID}/refused?through=1"),
+    "repeatLostWrites": reads(403, "/forks/refused/repeat"),
+    "dismissMatchingLostWrites": reads(403, "/forks/refused/dismiss"),
     "getPublic": reads(404, "/public/" + OTHER),
     "getPublicEntries": reads(404, f"/public/{OTHER}/entries?path=/board"),
     "getHealth": reads(ANY_HEALTH, "/health"),

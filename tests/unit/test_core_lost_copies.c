@@ -4,7 +4,11 @@
 #include "node/core/forks/cut.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/lost_copies.h"
+#include "node/core/forks/repeat.h"
+#include "node/core/log/base.h"
 #include "node/core/peers/forms.h"
+#include "node/core/snapshot/giving.h"
+#include "node/core/state/idempotency.h"
 #include "node/core/storage.h"
 
 #include <sodium.h>
@@ -44,7 +48,13 @@ static int open_pair(void **state) {
     gs_write_array(&note->bytes, EVENTS);
     for (int i = 0; i < EVENTS; i++) {
         (void)snprintf(ops, sizeof ops, "[{'op':'set','path':'/text','value':'%0*d'}]", TEXT_BYTES, i);
-        struct gs_buffer record = author_write(&pair->returned, 1, "a", ops, NULL);
+        struct gs_arena arena = {0};
+        struct gs_buffer record = {0};
+        struct gs_event_change change;
+        struct gs_event event = author_event(&pair->returned, 1, "a", ops, &change, &arena);
+        event.idempotency = (struct gs_idempotency){.present = true, .key = {(uint8_t)i}};
+        test_author_seal(&pair->returned.authors[1], &event, 1, NULL, 0, &record);
+        gs_arena_close(&arena);
         gs_buffer_append(&note->bytes, record.bytes, record.length);
         gs_buffer_close(&record);
     }
@@ -136,6 +146,57 @@ static void test_a_dismissal_spreads_and_outlasts_an_outdated_list(void **state)
     assert_int_equal(pair->list->length, 0);
 }
 
+static void settle(struct core_fixture *fixture, uint32_t index) {
+    const struct gs_import_item *item = &fixture->core->import->items[index];
+    gs_lost_copies_settle(fixture->core, &(struct gs_lost_place){index, {.origin = item->origin, .seq = item->seq}});
+}
+
+static void test_a_settled_event_spreads_only_among_regions_that_read_the_message(void **state) {
+    struct pair *pair = *state;
+    exchange(&pair->returned, &pair->other);
+    pair->other.config.reads = GS_FORM_NEWEST;
+    restart(&pair->other);
+    settle(&pair->other, 9);
+    assert_int_equal(exchange(&pair->other, &pair->returned), 1);
+    assert_int_equal(gs_import_listed_count(pair->returned.core), EVENTS);
+    restart(&pair->other);
+    core_declare(&pair->other, 0, GS_FORM_SETTLED_WRITES);
+    exchange(&pair->other, &pair->returned);
+    assert_int_equal(gs_import_listed_count(pair->returned.core), EVENTS - 1);
+    assert_true(pair->returned.core->import->items[9].done);
+}
+
+static void test_a_list_of_settled_events_becomes_a_dismissal(void **state) {
+    struct pair *pair = *state;
+    exchange(&pair->returned, &pair->other);
+    for (uint32_t i = 3; i < EVENTS; i++) {
+        settle(&pair->other, i);
+    }
+    dismiss(&pair->other, 3);
+    restart(&pair->other);
+    assert_false(stores_copy(&pair->other));
+    exchange(&pair->other, &pair->returned);
+    assert_int_equal(gs_import_listed_count(pair->returned.core), 0);
+}
+
+static bool doubts_snapshot(struct gs_core *core, uint64_t base_ms, uint64_t key_count) {
+    struct gs_arena arena = {0};
+    struct gs_repeat *repeat = NULL;
+    assert_int_equal(gs_base_restore(core, &(struct gs_vector){0}, 0, gs_hlc_from_ms(base_ms)), 0);
+    gs_idempotency_continue_after(core, key_count);
+    assert_int_equal(gs_repeat_plan(core, 0, &arena, &repeat), 0);
+    const bool doubts = repeat->doubt != NULL && strstr(repeat->doubt, "snapshot") != NULL;
+    gs_arena_close(&arena);
+    return doubts;
+}
+
+static void test_a_later_snapshot_may_lack_the_key_of_a_retry(void **state) {
+    struct gs_core *core = ((struct pair *)*state)->returned.core;
+    assert_true(doubts_snapshot(core, core->now_ms + 1000, GS_GIVING_KEYS_MAX));
+    assert_false(doubts_snapshot(core, core->now_ms + 1000, GS_GIVING_KEYS_MAX - 1));
+    assert_false(doubts_snapshot(core, core->now_ms - 3600000, GS_GIVING_KEYS_MAX));
+}
+
 static void test_a_region_that_makes_the_list_again_drops_its_copy(void **state) {
     struct pair *pair = *state;
     exchange(&pair->returned, &pair->other);
@@ -179,6 +240,10 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_a_copy_is_fetched_once_and_is_only_listed, open_pair, close_pair),
         cmocka_unit_test_setup_teardown(test_a_dismissal_spreads_and_outlasts_an_outdated_list, open_pair, close_pair),
+        cmocka_unit_test_setup_teardown(test_a_settled_event_spreads_only_among_regions_that_read_the_message,
+                                        open_pair, close_pair),
+        cmocka_unit_test_setup_teardown(test_a_list_of_settled_events_becomes_a_dismissal, open_pair, close_pair),
+        cmocka_unit_test_setup_teardown(test_a_later_snapshot_may_lack_the_key_of_a_retry, open_pair, close_pair),
         cmocka_unit_test_setup_teardown(test_a_region_that_makes_the_list_again_drops_its_copy, open_pair, close_pair),
         cmocka_unit_test_setup_teardown(test_a_list_with_a_wrong_signature_is_rejected, open_pair, close_pair),
         cmocka_unit_test_setup_teardown(test_a_damaged_copy_is_fetched_again, open_pair, close_pair),

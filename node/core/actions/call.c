@@ -344,7 +344,9 @@ static void finish(struct gs_core *core, const struct gs_command *command, struc
     if (result != NULL && result->guard != NULL) {
         call->reason = gs_op_reason(result->guard);
     }
-    if (call->is_skipped || command->progress.write.is_retry || command->request.write.only_replays) {
+    const bool is_unapplied_repeat = command->request.write.repeat != NULL && (result == NULL || result->seq == 0);
+    if (call->is_skipped || command->progress.write.is_retry || command->request.write.only_replays ||
+        is_unapplied_repeat) {
         return;
     }
     const int error = result != NULL ? result->error : command->error;

@@ -143,9 +143,10 @@ struct gs_import_item {
     gs_origin origin; /* of the record */
     gs_incarnation incarnation;
     uint64_t seq;
-    uint32_t note;   /* index */
-    uint32_t record; /* in the note */
-    uint32_t event;  /* in the record */
+    uint32_t note;     /* index */
+    uint32_t record;   /* in the note */
+    uint32_t event;    /* in the record */
+    uint32_t position; /* among all events of the note */
     bool has_key;
     uint8_t key[16]; /* of the event's request */
     int error;       /* 0, or why it was refused */
@@ -161,6 +162,8 @@ struct gs_import_note {
     bool is_copy;                /* GS_NOTE_LOST_COPY; it implies `is_suspension` and `is_listed` */
     struct gs_buffer *records;   /* owned, each a record */
     uint32_t record_count, record_capacity;
+    uint32_t event_count;
+    bool is_unsaved;        /* the stored note still lists items that gs_import_settle has removed */
     bool found;             /* GS_NOTE_FOUND */
     bool is_suspension;     /* GS_NOTE_SUSPENDED */
     bool is_listed;         /* with `is_suspension`: its remaining events have all been rejected, which is final */

@@ -116,7 +116,8 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
                                                                           .seq = events[i].seq,
                                                                           .note = note_index,
                                                                           .record = note->record_count,
-                                                                          .event = i};
+                                                                          .event = i,
+                                                                          .position = note->event_count + i};
             import->untried++;
         }
         if (error == 0 && events[i].idempotency.present) {
@@ -126,6 +127,7 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
         }
     }
     gs_arena_close(&arena);
+    note->event_count += error == 0 ? head.count : 0;
     note->record_count++;
     *(note->is_copy ? &import->copies.bytes : &import->bytes) += bytes.length;
     return error;
@@ -392,9 +394,8 @@ static bool is_erased(const struct gs_core *core, const struct gs_event_change *
     return change->delta.erases || gs_erasure_has(core, change->aggregate_type, change->aggregate_id);
 }
 
-/* An event on an erased or foreign aggregate keeps only its changes to other aggregates. */
-static int make_write(const struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event,
-                      struct gs_arena *arena, struct gs_write *ret_write) {
+int gs_import_make_write(const struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event,
+                         struct gs_arena *arena, struct gs_write *ret_write) {
     const bool hides_actor = gs_core_hides_actor(core, event->actor, event->clock); /* a new event would show it */
     struct gs_slice detached = gs_core_hides_data(core, event) ? (struct gs_slice){0} : event->detached;
     uint32_t count = 0;
@@ -504,7 +505,7 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
                    "submit the write again if it is still needed");
             continue;
         }
-        error = make_write(core, &head, event, &command->arena, &writes[command->request.write.count]);
+        error = gs_import_make_write(core, &head, event, &command->arena, &writes[command->request.write.count]);
         if (error == GS_EUNSUPPORTED) {
             refuse(core, item, error, "the event deletes or updates list or log entries whose places are unknown");
             continue;
@@ -554,6 +555,7 @@ int gs_import_save_note(struct gs_core *core, uint32_t number) {
     for (uint32_t i = 0; i < import->item_count; i++) {
         left += import->items[i].note == number && !import->items[i].done;
     }
+    note->is_unsaved = false;
     if (note->finished) {
         return 0;
     }
@@ -801,6 +803,12 @@ int gs_import_answered(struct gs_core *core, struct gs_update *update) {
     return 0;
 }
 
+void gs_import_settle(struct gs_import *import, struct gs_import_item *item) {
+    GS_ASSERT(!item->done && gs_import_is_only_listed(item));
+    item->done = import->notes[item->note].is_unsaved = true;
+    *find_counter(import, item) -= 1;
+}
+
 int gs_import_dismiss(struct gs_core *core, const struct gs_import_note *note, const gs_origin *origin,
                       uint64_t last_seq) {
     struct gs_import *import = core->import;
@@ -811,8 +819,7 @@ int gs_import_dismiss(struct gs_core *core, const struct gs_import_note *note, c
         if (!item->done && gs_import_is_only_listed(item) && item->seq <= last_seq &&
             (note == NULL || note == &import->notes[item->note]) &&
             (origin == NULL || gs_origin_equal(origin, &item->origin))) {
-            item->done = true;
-            *find_counter(import, item) -= 1;
+            gs_import_settle(import, item);
             has_changed = true;
         }
         if (has_changed && (i + 1 == import->item_count || item[1].note != item->note)) {

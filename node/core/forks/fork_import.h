@@ -10,6 +10,7 @@ struct gs_core;
 struct gs_import;
 struct gs_core_stats;
 struct gs_update;
+struct gs_write;
 
 /* Verifies a note that holds removed records, and loads it unless it is a GS_NOTE_LEFT. It ignores other notes, and
  * removes a damaged copy. Returns 0 or an error of gs_saved_records_verify. */
@@ -21,6 +22,11 @@ int gs_import_decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_ba
                      struct gs_event **ret_events);
 /* Makes the idempotency key under which an event without one is written again. No client has such a key. */
 void gs_import_make_key(const struct gs_batch_head *head, uint64_t seq, struct gs_idempotency *ret_key);
+/* Makes the internal write that repeats an event's operations, in `arena`. It omits the changes to foreign aggregates.
+ * Returns 0, GS_EUNSUPPORTED if the event names entries whose places are unknown, GS_ENOMEM, or an error of the store.
+ */
+int gs_import_make_write(const struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event,
+                         struct gs_arena *arena, struct gs_write *ret_write);
 /* Stores the progress of a note, or removes the note if nothing is left to do or to list. Returns 0 or GS_ENOMEM. */
 int gs_import_save_note(struct gs_core *core, uint32_t number);
 /* Call it when a merge has ended. Lists the events that it has omitted. Returns 0 or GS_ENOMEM. */
@@ -45,6 +51,8 @@ int gs_import_answered(struct gs_core *core, struct gs_update *update);
 /* Returns how many events of discarded fork branches this node has yet to write again. Events that an operator must
  * repeat by hand do not count. */
 uint32_t gs_import_waiting(const struct gs_import *import);
+/* Removes a listed event. gs_lost_copies_tick stores that. */
+void gs_import_settle(struct gs_import *import, struct gs_import_item *item);
 /* Removes the listed events of `note` and `origin` up to `last_seq`. Each of the two may be NULL, for all. Events that
  * are retried automatically remain. Returns 0 or GS_ENOMEM. */
 int gs_import_dismiss(struct gs_core *core, const struct gs_import_note *note, const gs_origin *origin,

@@ -10,6 +10,7 @@
 #include "node/core/forks/lost_copies.h"
 #include "node/core/forks/lost_writes.h"
 #include "node/core/forks/private.h"
+#include "node/core/forks/repeat.h"
 #include "node/core/log/base.h"
 #include "node/core/origins/merged.h"
 #include "node/core/origins/registry.h"
@@ -22,6 +23,7 @@
 #include "node/model/actor.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <string.h>
 
 /* Until the batch at the fork point has been read from the log, only the hashes of the recent batches are known. */
@@ -169,13 +171,11 @@ static const struct gs_event *find_event(struct listing *listing, struct gs_slic
     return listing->decoded != NULL ? &listing->events[index] : NULL;
 }
 
-/* True if another event has the same idempotency key. A retired region's lost events are still in its log. */
+/* True if another event has the same idempotency key. A retired region's lost events are still in its log. The
+ * lookup waits for the disk, because it would otherwise miss an old key whose index is not in the page cache. */
 static bool is_retried(struct listing *listing, const struct gs_event *event) {
-    const struct gs_core *core = listing->report->core;
-    const struct gs_idempotency_entry *entry = gs_idempotency_find(core, &event->idempotency);
-    entry = entry != NULL || core->config.key_files == NULL
-                ? entry
-                : gs_idempotency_find_stored(core, &event->idempotency, &listing->arena);
+    const struct gs_idempotency_entry *entry = NULL;
+    (void)gs_idempotency_search(listing->report->core, &event->idempotency, &listing->arena, &entry);
     return entry != NULL && !gs_origin_equal(&entry->origin, &listing->head.origin);
 }
 
@@ -267,6 +267,43 @@ static void report_imports(struct gs_report *report, const struct gs_forks_reque
     gs_arena_close(&listing.arena);
 }
 
+static bool has_event_id(const struct gs_core *core, const struct gs_import_item *item, struct gs_slice wanted) {
+    struct gs_head id = {.origin = item->origin, .seq = item->seq};
+    char origin[2 * GS_ORIGIN_SIZE + 1];
+    char text[sizeof origin + sizeof "-18446744073709551615"];
+    const int error = gs_merged_find_original(core, &id.origin, &id.seq);
+    snprintf(text, sizeof text, "%s-%llu", sodium_bin2hex(origin, sizeof origin, id.origin.bytes, GS_ORIGIN_SIZE),
+             (unsigned long long)id.seq);
+    return error == 0 && gs_slice_is(wanted, text);
+}
+
+static int plan_repeat(struct gs_core *core, struct gs_command *command) {
+    const struct gs_forks_request *request = &command->request.forks;
+    struct gs_import *import = core->import;
+    struct listing listing = {0};
+    uint64_t index = request->offset;
+    gs_lost_copies_settle(core, &request->settled);
+    for (; index < import->item_count; index++) {
+        const struct gs_import_item *item = &import->items[index];
+        const struct gs_buffer *record = &import->notes[item->note].records[item->record];
+        if (item->done || !gs_import_is_only_listed(item) ||
+            (request->event_id.length > 0 && !has_event_id(core, item, request->event_id))) {
+            continue;
+        }
+        const struct gs_event *event = find_event(&listing, gs_slice_make(record->bytes, record->length), item->event);
+        if (event == NULL || matches(core, request, event)) {
+            break;
+        }
+    }
+    gs_arena_close(&listing.arena);
+    command->result.forks = (struct gs_forks_result){0};
+    if (index < import->item_count) {
+        return gs_repeat_plan(core, (uint32_t)index, &command->arena, &command->result.forks.repeat);
+    }
+    import->copies.offer_mono_ms = 0; /* the operator has finished */
+    return 0;
+}
+
 static bool is_shown(const struct gs_core *core, const struct gs_origin_state *origin) {
     return origin->forked || gs_decision_find(core, &origin->origin) != NULL;
 }
@@ -345,6 +382,7 @@ int gs_forks_command(struct gs_core *core, struct gs_command *command, struct gs
     const struct gs_forks_request *request = &command->request.forks;
     command->error = request->erases_subject      ? gs_import_erase_subject(core, request->subject)
                      : request->dismissed_seq > 0 ? gs_lost_copies_dismiss(core, request->id, request->dismissed_seq)
+                     : request->plans_repeat      ? plan_repeat(core, command)
                      : request->id.length > 0     ? answer_one(core, command)
                                                   : answer_all(core, command);
     return gs_update_answer(update, command);

@@ -5,13 +5,14 @@
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/private.h"
 #include "node/core/forks/saved_records.h"
+#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { OFFER = 0, REQUEST = 1, PART = 2 };
+enum { OFFER = 0, REQUEST = 1, PART = 2, SETTLED = 3 };
 
 enum {
     OFFER_MS = 5000,
@@ -167,13 +168,75 @@ static int offer(const struct gs_import *import, gs_peer peer, struct gs_update 
     return send_body(peer, &body, update);
 }
 
+/* Tells all peers which events of a note are no longer listed. [first, end) are its items. */
+static int tell_settled(const struct gs_core *core, const struct gs_import_item *first,
+                        const struct gs_import_item *end, struct gs_update *update) {
+    const struct gs_import_note *note = &core->import->notes[first->note];
+    const size_t size = ((size_t)note->event_count + 7) / 8;
+    uint8_t *bits = calloc(size, 1);
+    int error = bits != NULL ? 0 : GS_ENOMEM;
+    for (const struct gs_import_item *item = first; error == 0 && item < end; item++) {
+        bits[item->position / 8] |= (uint8_t)(item->done << item->position % 8);
+    }
+    for (uint32_t i = 0; error == 0 && size <= PART_BYTES && i < core->peers.count; i++) {
+        struct gs_buffer body = {0};
+        gs_write_array(&body, 4);
+        gs_write_uint(&body, SETTLED);
+        gs_write_bin(&body, note->id, GS_LIST_ID_SIZE);
+        gs_write_uint(&body, note->event_count);
+        gs_write_bin(&body, bits, size);
+        error = send_body(core->peers.list[i].id, &body, update);
+    }
+    free(bits);
+    return error;
+}
+
+/* A note is deleted with its last listed event, so dismissals must then replace its marks. */
+static int review_note(struct gs_core *core, const struct gs_import_item *first, const struct gs_import_item *end,
+                       struct gs_update *update) {
+    const struct gs_import_note *note = &core->import->notes[first->note];
+    bool was_listed = false;
+    bool has_changed = false;
+    ptrdiff_t done = 0;
+    for (const struct gs_import_item *item = first; item < end; item++) {
+        was_listed = was_listed || item->error != 0;
+        done += item->done;
+    }
+    const bool is_empty = done == end - first && was_listed && find_note(core->import, note->id) == note;
+    int error = 0;
+    for (const struct gs_import_item *item = first; error == 0 && is_empty && item < end; item++) {
+        struct gs_lost_dismissal dismissal = {.origin = item->origin, .seq = item->seq};
+        memcpy(dismissal.id, note->id, GS_LIST_ID_SIZE);
+        const bool is_last = item + 1 == end || !gs_origin_equal(&item->origin, &item[1].origin);
+        error = is_last ? add_dismissal(&core->import->copies, &dismissal, &has_changed) : 0;
+    }
+    error = error == 0 && has_changed ? save_dismissals(core) : error;
+    error = error == 0 && note->is_unsaved ? gs_import_save_note(core, first->note) : error;
+    const bool tells = done > 0 && is_offered(note) && gs_forms_may_write(core, GS_FORM_SETTLED_WRITES);
+    return error == 0 && tells ? tell_settled(core, first, end, update) : error;
+}
+
+void gs_lost_copies_settle(struct gs_core *core, const struct gs_lost_place *place) {
+    struct gs_import_item *item = place->index < core->import->item_count ? &core->import->items[place->index] : NULL;
+    if (item != NULL && !item->done && gs_import_is_only_listed(item) && item->seq == place->event.seq &&
+        gs_origin_equal(&item->origin, &place->event.origin)) {
+        gs_import_settle(core->import, item);
+    }
+}
+
 int gs_lost_copies_tick(struct gs_core *core, struct gs_update *update) {
     struct gs_import *import = core->import;
     if (core->mono_ms < import->copies.offer_mono_ms) {
         return 0;
     }
-    import->copies.offer_mono_ms = core->mono_ms + OFFER_MS;
     int error = apply_dismissals(core);
+    for (uint32_t first = 0, end = 0; error == 0 && first < import->item_count; first = end) {
+        while (end < import->item_count && import->items[end].note == import->items[first].note) {
+            end++;
+        }
+        error = review_note(core, import->items + first, import->items + end, update);
+    }
+    import->copies.offer_mono_ms = core->mono_ms + OFFER_MS;
     for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
         error = offer(import, core->peers.list[i].id, update);
     }
@@ -272,6 +335,23 @@ static int take_part(struct gs_core *core, gs_peer peer, struct gs_reader *reade
     return error != 0 ? error : apply_dismissals(core);
 }
 
+static int take_settled(struct gs_import *import, struct gs_reader *reader) {
+    uint8_t id[GS_LIST_ID_SIZE];
+    gs_read_bin_exact(reader, id, sizeof id);
+    const uint64_t count = gs_read_u32(reader, UINT32_MAX);
+    const struct gs_slice bits = gs_read_bin(reader, PART_BYTES);
+    const struct gs_import_note *note = reader->error == 0 ? find_note(import, id) : NULL;
+    const bool fits = note != NULL && is_offered(note) && note->event_count == count && bits.length == (count + 7) / 8;
+    for (uint32_t i = 0; fits && i < import->item_count; i++) {
+        struct gs_import_item *item = &import->items[i];
+        if (&import->notes[item->note] == note && !item->done && gs_import_is_only_listed(item) &&
+            (bits.bytes[item->position / 8] >> item->position % 8 & 1) != 0) {
+            gs_import_settle(import, item);
+        }
+    }
+    return 0;
+}
+
 int gs_lost_copies_receive(struct gs_core *core, gs_peer peer, struct gs_slice body, struct gs_update *update) {
     struct gs_reader reader;
     gs_reader_init(&reader, body.bytes, body.length);
@@ -282,6 +362,7 @@ int gs_lost_copies_receive(struct gs_core *core, gs_peer peer, struct gs_slice b
            : kind == OFFER   ? take_offer(core, peer, &reader, update)
            : kind == REQUEST ? take_request(core, peer, &reader, update)
            : kind == PART    ? take_part(core, peer, &reader, update)
+           : kind == SETTLED ? take_settled(core->import, &reader)
                              : 0;
 }
 

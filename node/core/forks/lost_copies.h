@@ -7,6 +7,8 @@
  * A *dismissal* names a note, an origin and a sequence number, which only grows. Dismissals accompany every offer, and
  * outlast their notes, so an outdated copy cannot list a dismissed event again.
  *
+ * A single event can also be *settled*. That marks it in its note, and the marks accompany every offer.
+ *
  * The functions return 0 or GS_ENOMEM. */
 #ifndef GS_NODE_CORE_FORKS_LOST_COPIES_H
 #define GS_NODE_CORE_FORKS_LOST_COPIES_H
@@ -21,6 +23,8 @@ int gs_lost_copies_receive(struct gs_core *core, gs_peer peer, struct gs_slice b
 /* Dismisses the listed events of `origin`, in hexadecimal, up to `last_seq`. Those that a suspension has lost are
  * dismissed in every region. */
 int gs_lost_copies_dismiss(struct gs_core *core, struct gs_slice origin, uint64_t last_seq);
+/* Settles the event, if it is still listed at that place. The next offer stores and spreads that. */
+void gs_lost_copies_settle(struct gs_core *core, const struct gs_lost_place *place);
 void gs_lost_copies_close(struct gs_core *core);
 
 #endif

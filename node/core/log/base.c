@@ -14,9 +14,14 @@
 
 #include <string.h>
 
-int gs_base_restore(struct gs_core *core, const struct gs_vector *heads, uint64_t position) {
+int gs_base_restore(struct gs_core *core, const struct gs_vector *heads, uint64_t position, gs_hlc clock) {
     core->base->position = position;
+    core->base->restored_clock = clock;
     return gs_vector_copy(&core->base->vector, heads);
+}
+
+gs_hlc gs_base_restored_clock(const struct gs_core *core) {
+    return core->base->restored_clock;
 }
 
 bool gs_base_matters(const struct gs_core *core) {

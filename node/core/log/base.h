@@ -13,7 +13,10 @@ struct gs_reader;
 
 /* During recovery, sets the log's base: the position up to which records were purged, and the version vector at that
  * position. */
-int gs_base_restore(struct gs_core *core, const struct gs_vector *heads, uint64_t position);
+int gs_base_restore(struct gs_core *core, const struct gs_vector *heads, uint64_t position, gs_hlc clock);
+/* Returns the `clock` of that call, or 0. This node has applied all later events itself, and not loaded their snapshot.
+ */
+gs_hlc gs_base_restored_clock(const struct gs_core *core);
 /* True if checkpoints must carry an attestation. That is the case if log truncation has made them, or may make them,
  * the only copy of some data, or if config.attest_keeps is set. */
 bool gs_base_matters(const struct gs_core *core);

@@ -53,6 +53,7 @@ struct gs_base_state {
     struct gs_vector vector; /* the version vector at the log position up to which records are purged */
     gs_hlc clock;  /* the latest timestamp in the purged records; 0 (unknown) until this core has purged some */
     bool attested; /* the checkpoint loaded at startup has an attestation of its digest and its number of states */
+    gs_hlc restored_clock;
     gs_hash attested_root;
     uint64_t attested_count;
 };

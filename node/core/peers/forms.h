@@ -24,6 +24,7 @@ enum gs_form {
     GS_FORM_ONE_KEY_FORM = 34,     /* the member `oneKeyForm` of an action */
     GS_FORM_STORED_IN = 34,        /* the setting `storedIn` of a subscription */
     GS_FORM_SUPERSEDED_VOTES = 34, /* they lead to no suspension: node/core/closing/earlier_votes.h */
+    GS_FORM_SETTLED_WRITES = 34,   /* the message about single lost writes: node/core/forks/lost_copies.h */
     GS_FORM_NEWEST = 34
 };
 

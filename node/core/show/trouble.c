@@ -618,7 +618,7 @@ static void add_lost_writes(struct list *list) {
                "acknowledged writes were removed from a region's log, which can be another region's, and not applied "
                "again: currently %u",
                (unsigned)count);
-        REMEDY(trouble, "list them with globalstate forks, repeat those that are still needed, and dismiss them; see "
+        REMEDY(trouble, "run globalstate forks repeat, and confirm or dismiss those that remain; see "
                         "docs/runbook.md, \"Review the writes that a suspension lost\"");
     }
 }

@@ -14,6 +14,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/merge.h"
+#include "node/core/forks/repeat.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
 #include "node/core/log/congestion.h"
@@ -133,7 +134,7 @@ GATE(budget) {
 /* A volatile command never waits, not even for the disk. */
 GATE(all_volatile) {
     gs_new_id_choose(core, command);
-    return gs_volatile_is_all(core, command)
+    return command->request.write.repeat == NULL && gs_volatile_is_all(core, command)
                ? gs_gate_unless(gs_metering_run(core, command, attempt->update, gs_volatile_command), GS_GATE_DONE)
                : GS_GATE_PASS;
 }
@@ -307,13 +308,23 @@ GATE(access_rules) {
     return is_checked && gs_access_admit_write(core, command, attempt->first) != 0 ? GS_GATE_DONE : GS_GATE_PASS;
 }
 
+/* A repetition that cannot take effect must not move a home. */
+GATE(dry_repeat) {
+    const struct gs_repeat *repeat = command->request.write.repeat;
+    return repeat != NULL && gs_repeat_is_dry(repeat) ? gs_repeat_admit(core, command) : GS_GATE_PASS;
+}
+
+GATE(lost_write) {
+    return command->request.write.repeat != NULL ? gs_repeat_admit(core, command) : GS_GATE_PASS;
+}
+
 GATE(events) {
     const bool has_passed = attempt->phase == APPLY && command->request.write.atomic;
     return has_passed ? GS_GATE_PASS : gs_delays_await(core, command, attempt->first, attempt->end);
 }
 
 GATE(one_volatile) {
-    if (command->request.write.call == NULL &&
+    if (command->request.write.call == NULL && command->request.write.repeat == NULL &&
         gs_volatile_concerns(core, &command->request.write.writes[attempt->first]) &&
         gs_idempotency_known(core, command, attempt->first) == NULL) {
         return gs_gate_unless(gs_volatile_write(core, command, attempt->first, attempt->update), GS_GATE_DONE);
@@ -459,7 +470,8 @@ static const struct {
     [PREPARE] = {1U << ADMIT | 1U << CALL, {loaded, rollback_lock}},
     [REHEARSE] = {1U << PREPARE, {events, homes, expiry, rehearse}},
     [APPLY] = {1U << PREPARE | 1U << REHEARSE | 1U << APPLY,
-               {time_slice, access_rules, events, one_volatile, homes, expiry, current_run, rules_and_rights}},
+               {time_slice, access_rules, dry_repeat, events, one_volatile, homes, expiry, current_run, lost_write,
+                rules_and_rights}},
     [FINISH] = {1U << REHEARSE | 1U << APPLY, {finish}},
     [REPLAY] = {1U << ADMIT, {recorded_targets, loaded, replay}},
 };
@@ -549,7 +561,7 @@ static int run_attempt(struct gs_core *core, struct gs_command *command, struct 
     } else if (outcome == TO_REPLAY) {
         outcome = run_phase(core, command, &attempt, REPLAY);
     }
-    if (command->progress.write.is_inherited && attempt.phase != REPLAY &&
+    if (command->progress.write.is_inherited && attempt.phase != REPLAY && command->request.write.repeat == NULL &&
         (outcome == GS_GATE_PASS || outcome == GS_GATE_DONE)) {
         outcome = gs_gate_unless(gs_write_record_rejection(core, command), outcome);
     }

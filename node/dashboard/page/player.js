@@ -9,13 +9,13 @@ import { eventTable, isInternal } from "./events.js";
 import { ago, count, list, number, time } from "./format.js";
 import { aggregatesOf } from "./holdings.js";
 import { aggregateLink } from "./links.js";
+import { lostWrite } from "./lost.js";
 import { mergedOf } from "./merged.js";
 import { directory } from "./names.js";
 import { PREFIX, idOf, isPlayerId, nameIn } from "./players.js";
 import { regionNames } from "./regions.js";
 import { getAll, reachable, shardOf } from "./shard.js";
 import { table } from "./table.js";
-import { lostWrite } from "./troubles.js";
 import { cancellations } from "./violations.js";
 
 /** @typedef {import("./dom.js").Child} Child @typedef {{items: any[], error: string}} Part */
@@ -157,7 +157,7 @@ export async function player(root, signal, name, showMissing) {
     section("aggregates", aggregateTable),
     section("rejections", (items) => table("Rejected calls", ["Time", "Action", "Reason", "Code", "Detail"], items.map(rejectionRow)), parts.aggregates && [source, elsewhere]),
     section("timers", (items) => timerTable(items, load)),
-    section("lost", (items) => [items.slice(0, LOST).map(lostWrite), items.length > LOST &&
+    section("lost", (items) => [items.slice(0, LOST).map((write) => lostWrite(write)), items.length > LOST &&
       h("p", { class: "quiet" }, `… and ${count(items.length - LOST, "more write")}, which `, h("code", null, "globalstate forks --actor"), " lists.")]),
     section("events", (items) => eventTable(items, false, (event) => canceled.map((one) => one(event)).find(Boolean), names)),
     parts.events && history.hasMore() && h("p", { "data-key": "more" }, h("button", { onclick: () => alone(() => fillEvents(history.more)) }, "Load earlier events")));

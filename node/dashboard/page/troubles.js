@@ -4,10 +4,11 @@ import { Refused, at, call, get, may, mayAdminister, mayWrite } from "./api.js";
 import { ask } from "./ask.js";
 import { ban, mayBan } from "./bans.js";
 import { h, show } from "./dom.js";
-import { RULES, actorOf, nameOf, timersOf, valueAt, words } from "./fields.js";
+import { RULES, nameOf, timersOf, valueAt, words } from "./fields.js";
 import { ago, bytes, count, duration, json, number, time, timed, violated } from "./format.js";
 import { aggregateLink as link, eventLink } from "./links.js";
 import { everything, follow } from "./live.js";
+import { lostWritesOf } from "./lost.js";
 import { OUTLINE } from "./outline.js";
 import { problems } from "./problems.js";
 import { hue, regionNames } from "./regions.js";
@@ -17,7 +18,7 @@ import { violationsOf } from "./violations.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 
-const PAGE = 60, CALM_MS = 2000, HELD_MS = 5000, DATA_CHARACTERS = 2000;
+const PAGE = 60, CALM_MS = 2000, HELD_MS = 5000;
 
 /** @param {string} region */
 const named = (region) => h("span", { class: `region hue-${hue(region)}` }, region);
@@ -78,24 +79,6 @@ function forked(fork, again) {
       h("p", null, h("code", null, branch.hash.slice(0, 12)), ` from event ${number(branch.firstSeq)}`, branch.here ? `, applied here: ${count(branch.eventsHere, "event")}` : branch.heldBy ? `, applied in ${branch.heldBy}` : ""),
       !decided && (fork.located || branch.alone) && mayAdminister() && h("footer", null, fork.located && h("button", { onclick: decide(branch, "import") }, "Keep this branch, import the other …"), h("button", { onclick: decide(branch, "drop") }, "Keep this branch, discard the other …"))))));
 }
-
-/** @param {any} change */
-const lostChange = (change) => h("li", { class: "value" }, link(change), ": ",
-  [...change.ops.map((/** @type {any} */ op) => `${(op.path ?? "").slice(1)} ${words(op, timed)}`), ...timersOf(change)].join(", "));
-
-/** @param {any} write */
-export const lostWrite = (write) => h("article", { class: "trouble", "data-key": write.eventId },
-  h("h3", null, write.changes ? `${write.eventType} by ${actorOf(write)} at ${time(write.timestamp)}` : "A write", " in ", named(write.region)),
-  h("p", { class: "quiet" }, h("code", null, write.eventId), `: ${write.detail}.`, write.retried && " Its client has repeated it.",
-    write.pending && " The node keeps trying to apply it."),
-  write.changes && h("ul", { class: "diff" }, write.changes.map(lostChange),
-    ["data", "metadata"].map((name) => Object.keys(write[name] ?? {}).length > 0 && h("li", { class: "value" }, `${name}: ${timed(write[name], DATA_CHARACTERS)}`))));
-
-/** @param {any} imports */
-const lostWrites = (imports) => imports.refused.length > 0 && section("Lost writes", "", [
-  h("p", { class: "quiet" }, `The cluster has not applied ${count(imports.refusedCount, "acknowledged write")}. `,
-    h("code", null, "globalstate forks"), " lists and searches them all."),
-  ...imports.refused.slice(0, PAGE).map(lostWrite)]);
 
 /** @param {any} one @param {() => void} again */
 function violation(one, again) {
@@ -192,13 +175,13 @@ export async function troubles(root, signal) {
   const maybe = (allowed, what) => (allowed ? (typeof what === "string" ? get(what, signal) : what()).catch((error) => { if (error instanceof Refused && error.status === 403) return null; throw error; }) : null);
   /** @type {Wanted} */
   const wanted = { actor: "", type: "" };
-  const broken = violationsOf(signal);
+  const broken = violationsOf(signal), lost = lostWritesOf(signal, look);
   let limit = PAGE, asked = 0;
   async function look() {
     const mine = ++asked, query = new URLSearchParams({ limit: String(limit) });
     for (const [name, value] of Object.entries(wanted)) if (value) query.set(name, value);
     const [health, quarantine, forks, violations, conflicts] = await Promise.all([get("/health", signal), maybe(may("sync:read"), "/quarantine"),
-      maybe(may("sync:read"), "/forks?allRegions=true"), maybe(may("audit:read"), broken), maybe(may("state:read"), `/conflicts?${query}`)]);
+      maybe(may("sync:read"), lost.path()), maybe(may("audit:read"), broken), maybe(may("state:read"), `/conflicts?${query}`)]);
     const states = conflicts ? await present(conflicts.conflicts.filter((/** @type {any} */ entry) => !harmless(entry)), signal) : new Map();
     if (signal.aborted || mine !== asked) return;
     const clock = health.checks.clock;
@@ -207,7 +190,7 @@ export async function troubles(root, signal) {
       h("div", { class: "all" },
         quarantine && section("Quarantine", "No quarantined events", quarantine.items.filter((/** @type {any} */ item) => item.reason !== "fork").map((/** @type {any} */ item) => held(item, look))),
         forks && section("Forks", "No forks", forks.items.map((/** @type {any} */ fork) => forked(fork, look))),
-        forks && lostWrites(forks.imports),
+        forks && lost.section(forks.imports),
         section("Clocks", "Clocks are synchronized", clock.status === "ok" ? [] :
           [h("p", null, clock.status === "wrong" ? `This node's clock is ${duration(Math.abs(clock.aheadMs) / 1000)} ${clock.aheadMs < 0 ? "behind" : "ahead of"} its peers. The node rejects writes until the clock is corrected.` : "The clock of another region is ahead. See the quarantined events.")]),
         violations && section("Rule violations", "No rule violations", violations.map((/** @type {any} */ one) => violation(one, look)))),

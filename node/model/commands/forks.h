@@ -3,6 +3,7 @@
 #ifndef GS_NODE_MODEL_COMMANDS_FORKS_H
 #define GS_NODE_MODEL_COMMANDS_FORKS_H
 
+#include "node/model/commands/repeat.h"
 #include "node/model/names.h"
 
 /* An Idempotency-Key that stands for the key of a listed event begins with this. The `key`, `request` and big-endian
@@ -40,6 +41,11 @@ struct gs_forks_request {
     struct gs_slice subject, aggregate_type, aggregate_id;
     bool erases_subject;    /* the command only removes the data of the events of `subject` */
     uint64_t dismissed_seq; /* if not 0, the command only dismisses the listed events of `id` up to this number */
+    /* The command only removes `settled` from the list, and plans the repetition of the first matching event from the
+     * place `offset` on. */
+    bool plans_repeat;
+    struct gs_lost_place settled;
+    struct gs_slice event_id; /* with `plans_repeat`: unless it is empty, only this event matches */
 };
 
 static inline bool gs_forks_request_has_filter(const struct gs_forks_request *request) {
@@ -110,6 +116,7 @@ struct gs_forks_result {
     struct gs_import_rejection *rejections;
     uint32_t rejection_count;
     uint64_t rejection_total; /* including those outside the page */
+    struct gs_repeat *repeat; /* with `plans_repeat`; NULL if no further event matches */
 };
 
 #endif

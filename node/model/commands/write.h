@@ -13,6 +13,7 @@
 struct gs_action_call;
 struct gs_home_need;
 struct gs_idempotency_entry;
+struct gs_repeat;
 
 enum gs_write_kind {
     GS_WRITE_OPS,    /* applies the given ops, and writes an event even if they change nothing */
@@ -221,6 +222,7 @@ struct gs_write_request {
     struct gs_write_order order;
     struct gs_new_id *new_id;    /* the input for generating aggregate ids, or NULL if the client chose all ids */
     struct gs_action_call *call; /* the action that computes the only write (call.h), or NULL */
+    struct gs_repeat *repeat;    /* the lost write that the only write repeats (repeat.h), or NULL; borrowed */
 };
 
 struct gs_write_results {

@@ -120,9 +120,10 @@ static int begin(struct recovery *recovery, const struct gs_recovery_notes *note
     return notes != NULL ? notes->visit(notes->context, on_note, recovery, problem) : 0;
 }
 
-static int restore_base(struct recovery *recovery, const struct gs_vector *heads, uint64_t position) {
+static int restore_base(struct recovery *recovery, const struct gs_vector *heads, uint64_t position, gs_hlc clock) {
     return step(recovery,
-                (struct gs_core_event){.type = GS_CORE_RESTORE, .restore = {.base = heads, .position = position}});
+                (struct gs_core_event){.type = GS_CORE_RESTORE,
+                                       .restore = {.base = heads, .position = position, .base_clock = clock}});
 }
 
 /* What was kept: 0, GS_ENOTFOUND, or why it is of no use. */
@@ -139,7 +140,7 @@ static int restore(struct recovery *recovery, struct gs_store *store, struct gs_
                                             recovery->config->fetch != NULL && (!must_verify || may_defer)};
     int error = 0;
     if (base->position > 0) {
-        error = restore_base(recovery, &base->heads, base->position);
+        error = restore_base(recovery, &base->heads, base->position, base->clock);
     }
     if (error != 0) {
         return error;
@@ -355,7 +356,7 @@ int gs_recover_installed(const struct gs_core_config *config, const struct gs_re
     struct recovery recovery = {.config = config, .report = &report};
     struct gs_besides besides;
     int error = begin(&recovery, notes, problem);
-    error = error != 0 ? error : restore_base(&recovery, &install->heads, GS_STAGE_POSITION);
+    error = error != 0 ? error : restore_base(&recovery, &install->heads, GS_STAGE_POSITION, install->clock);
     error =
         error != 0 ? error : gs_besides_read(gs_slice_make(install->besides.bytes, install->besides.length), &besides);
     error = error != 0 ? error : on_note(&recovery, GS_NOTE_REMAINS, besides.remains); /* it is not stored yet */

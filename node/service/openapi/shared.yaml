@@ -22,6 +22,16 @@ parameters:
     schema: {type: string, minLength: 1, maxLength: 256}
   ForkOrigin:
     {name: forkOrigin, in: path, required: true, description: "The `origin` of the fork.", schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
+  LostEventId:
+    {name: eventId, in: query, description: "The `eventId` of a lost write. Only that write matches.", schema: {type: string, pattern: "^[0-9a-f]{32}-[0-9]{1,20}$"}}
+  LostActor:
+    {name: actor, in: query, description: "A subject's name. Only its writes match, as in `GET /forks`.", schema: {type: string, pattern: "^.+$"}}
+  LostType:
+    {name: aggregateType, in: query, description: "An aggregate type. Only the writes that change it match.", schema: {type: string, pattern: "^.+$"}}
+  LostId:
+    {name: aggregateId, in: query, description: "An aggregate id. Only the writes that change it match.", schema: {type: string, pattern: "^.+$"}}
+  LostCursor:
+    {name: cursor, in: query, description: "The `next` of this node's previous response.", schema: {type: integer, minimum: 0}}
   Subscription:
     name: subscription
     in: path

@@ -76,6 +76,15 @@ export interface Operations {
     listForks: { arguments: { offset?: number | undefined; allRegions?: boolean | undefined; idempotencyKey?: string
         | null | undefined; actor?: string | undefined; aggregateType?: string | undefined; aggregateId?: string
         | undefined; prefer?: string | undefined }; result: Api.Forks };
+    /** Dismiss matching lost writes: `POST /forks/refused/dismiss`. */
+    dismissMatchingLostWrites: { arguments: { dryRun?: "true" | "false" | undefined; eventId?: string | undefined;
+        actor?: string | undefined; aggregateType?: string | undefined; aggregateId?: string | undefined;
+        cursor?: number | undefined; prefer?: string | undefined }; result: Api.LostWriteOutcomes };
+    /** Repeat lost writes: `POST /forks/refused/repeat`. */
+    repeatLostWrites: { arguments: { dryRun?: "true" | "false" | undefined; confirm?: "true" | "false" | undefined;
+        eventId?: string | undefined; actor?: string | undefined; aggregateType?: string | undefined;
+        aggregateId?: string | undefined; cursor?: number | undefined; prefer?: string | undefined };
+        result: Api.LostWriteOutcomes };
     /** Get a fork: `GET /forks/{forkOrigin}`. */
     getFork: { arguments: { forkOrigin: string; prefer?: string | undefined }; result: Api.Fork };
     /** Resolve a fork: `POST /forks/{forkOrigin}/decide`. */
@@ -324,6 +333,10 @@ export const ROUTES = {
         ["Prefer"], false],
     listForks: ["GET", "/forks", ["offset", "allRegions", "idempotencyKey", "actor", "aggregateType", "aggregateId"],
         ["Prefer"], false],
+    dismissMatchingLostWrites: ["POST", "/forks/refused/dismiss", ["dryRun", "eventId", "actor", "aggregateType",
+        "aggregateId", "cursor"], ["Prefer"], false],
+    repeatLostWrites: ["POST", "/forks/refused/repeat", ["dryRun", "confirm", "eventId", "actor", "aggregateType",
+        "aggregateId", "cursor"], ["Prefer"], false],
     getFork: ["GET", "/forks/{forkOrigin}", [], ["Prefer"], false],
     decideFork: ["POST", "/forks/{forkOrigin}/decide", [], ["Prefer"], true],
     dismissLostWrites: ["DELETE", "/forks/{forkOrigin}/refused", ["through"], ["Prefer"], false],

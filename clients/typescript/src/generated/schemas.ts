@@ -161,6 +161,9 @@ export type LedgerValue = { value: unknown; type?: string; valueBytes?: Count; r
     timestamp?: Time; vectorClock: { [key: string]: Count } | null };
 export type Level = { status: "ok" | "starting" | "clock_wrong" | "draining" | "down" | "standby" | "shutting_down";
     role?: "active" | "standby"; region: Region; shard?: Shard; version: string; problems?: HealthProblem[] };
+export type LostWriteOutcomes = { items: Array<{ eventId: string; eventType?: string; actor?: string;
+    aggregateType?: string; aggregateId?: string; outcome: "repeated" | "retried" | "dismissed" | "unconfirmed"
+    | "rejected" | "postponed"; detail?: string }>; next?: Count; warning?: string };
 export type Me = { subject: string; playerId?: string };
 export type Name = string;
 export type NewChange = { aggregateType: Name; aggregateId: Name; ops?: Ops; expectedVersion?: Count };

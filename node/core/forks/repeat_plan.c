@@ -1,0 +1,233 @@
+/* Turns a listed event into a write, and finds the doubts that do not depend on the state. */
+#include "node/core/closing/lease.h"
+#include "node/core/forks/fork_import.h"
+#include "node/core/forks/private.h"
+#include "node/core/forks/repeat.h"
+#include "node/core/home/home.h"
+#include "node/core/log/base.h"
+#include "node/core/origins/merged.h"
+#include "node/core/origins/registry.h"
+#include "node/core/origins/stable.h"
+#include "node/core/peers/clocks.h"
+#include "node/core/replica.h"
+#include "node/core/show/erased_subjects.h"
+#include "node/core/snapshot/giving.h"
+#include "node/core/state/erasure.h"
+#include "node/core/state/idempotency.h"
+#include "node/model/op_properties.h"
+
+#include <globalstate/json.h>
+
+#include <stdio.h>
+
+/* Another attempt of a request can have an earlier timestamp than the lost one. */
+enum { KEY_MARGIN_MS = 5 * 60 * 1000 };
+
+struct planning {
+    const struct gs_core *core;
+    struct gs_arena *arena;
+    struct gs_repeat *repeat;
+    struct gs_batch_head head;
+    struct gs_event *events; /* of that batch */
+};
+
+static struct gs_slice record_of(const struct gs_import *import, const struct gs_import_item *item) {
+    const struct gs_buffer *record = &import->notes[item->note].records[item->record];
+    return gs_slice_make(record->bytes, record->length);
+}
+
+static bool is_erased(const struct gs_core *core, const struct gs_event *event) {
+    bool is = gs_core_hides_actor(core, event->actor, event->clock) || gs_core_hides_data(core, event) ||
+              (event->has_detached && event->detached.length == 0);
+    for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
+        is = is || on->delta.erases || gs_erasure_has(core, on->aggregate_type, on->aggregate_id);
+    }
+    return is;
+}
+
+static bool has_change(const struct gs_event *event, bool (*holds)(const struct gs_change *)) {
+    bool has = false;
+    for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
+        for (uint32_t i = 0; !has && i < on->delta.count; i++) {
+            has = holds(&on->delta.changes[i]);
+        }
+    }
+    return has;
+}
+
+static bool inserts(const struct gs_change *change) {
+    return change->kind == GS_OP_INSERT;
+}
+
+static bool pays(const struct gs_change *change) {
+    return change->by < 0 || change->kind == GS_OP_UNSET || gs_op_size_of(change->kind) == GS_OP_SIZE_PAYMENT;
+}
+
+/* The log does not record whether a batch was atomic. */
+static bool may_be_part_of_trade(const struct planning *planning, const struct gs_event *event) {
+    uint32_t count = 0;
+    bool has_payment = false;
+    for (const struct gs_event *other = planning->events; other < planning->events + planning->head.count; other++) {
+        if (memcmp(other->idempotency.key, event->idempotency.key, sizeof event->idempotency.key) == 0) {
+            count++;
+            has_payment = has_payment || has_change(other, pays);
+        }
+    }
+    return count > 1 && has_payment;
+}
+
+/* A member that has applied an event of this incarnation has also sent all that it wrote before this region's return.
+ */
+static bool has_events_of_members(const struct gs_core *core) {
+    bool has = true;
+    for (uint32_t i = 0; has && i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *member = &core->config.trust->entries[i];
+        struct gs_vector known = {0};
+        has = !gs_stable_counts(core, member) ||
+              (gs_peer_lease_responds(core, &member->key) && gs_stable_known(core, &member->key, &known) == 0 &&
+               gs_vector_seq(&known, &core->origins.self->origin) > 0);
+        gs_vector_close(&known);
+    }
+    return has;
+}
+
+static const char *find_doubt(const struct planning *planning, const struct gs_event *event) {
+    const struct gs_core *core = planning->core;
+    const uint64_t earliest_ms = gs_hlc_ms(event->clock) - KEY_MARGIN_MS;
+    if (!event->idempotency.present) {
+        return "it had no Idempotency-Key, so the node cannot recognize a retry";
+    }
+    if (gs_clocks_have_passed(core, earliest_ms + core->config.idempotency_ms)) {
+        return "its Idempotency-Key has expired, so the node cannot recognize a retry";
+    }
+    if (gs_hlc_ms(gs_base_restored_clock(core)) >= earliest_ms &&
+        gs_idempotency_last_number(core) >= GS_GIVING_KEYS_MAX) {
+        return "this region's log begins after it, and a snapshot may have omitted the key of a retry";
+    }
+    if (planning->repeat->home == NULL && !has_events_of_members(core)) {
+        return "a region that may have applied a retry is unreachable or behind";
+    }
+    if (planning->repeat->args.length == 0 && may_be_part_of_trade(planning, event)) {
+        return "it belongs to a batch that takes something away, and that may have been atomic";
+    }
+    return planning->repeat->args.length == 0 && has_change(event, inserts)
+               ? "it inserts into a list at an unknown position, so the elements would go to the end"
+               : NULL;
+}
+
+/* If a claim names an earlier lost write, adds the event that now has that write's key. */
+static int add_predecessor(void *context, const gs_origin *origin, gs_point at) {
+    const struct planning *planning = context;
+    const struct gs_core *core = planning->core;
+    struct gs_repeat *repeat = planning->repeat;
+    if (at.seq <= gs_vector_seq(&core->origins.applied, origin) || at.seq >= repeat->place.event.seq ||
+        repeat->predecessor_count == GS_REPEAT_PREDECESSORS_MAX) {
+        return 0;
+    }
+    const struct gs_import_item *item = &core->import->items[repeat->place.index];
+    while (item > core->import->items && item->seq > at.seq) {
+        item--;
+    }
+    if (item->seq != at.seq || !gs_origin_equal(&item->origin, origin)) {
+        return 0;
+    }
+    struct gs_arena arena = {0};
+    struct gs_batch_head head;
+    struct gs_event *events = NULL;
+    const struct gs_idempotency_entry *entry = NULL;
+    const int error = gs_import_decode(record_of(core->import, item), &arena, &head, &events);
+    if (error == 0) {
+        struct gs_idempotency key = events[item->event].idempotency;
+        if (!key.present) {
+            gs_import_make_key(&head, item->seq, &key);
+        }
+        (void)gs_idempotency_search(core, &key, &arena, &entry); /* without it, the write needs a confirmation */
+    }
+    if (entry != NULL) {
+        repeat->predecessors[repeat->predecessor_count++] =
+            (struct gs_head){.origin = entry->origin, .seq = entry->seq};
+    }
+    gs_arena_close(&arena);
+    return error;
+}
+
+/* The write obtains its rights anew. */
+static void drop_acquisitions(struct gs_write *write) {
+    for (uint32_t i = 0; i < write->change_count; i++) {
+        struct gs_write_change *change = (struct gs_write_change *)&write->changes[i]; /* in the plan's arena */
+        struct gs_op *ops = (struct gs_op *)change->ops;
+        const uint32_t count = change->op_count;
+        change->op_count = 0;
+        for (uint32_t j = 0; j < count; j++) {
+            ops[change->op_count] = ops[j];
+            change->op_count += ops[j].again->kind != GS_OP_DRAW && ops[j].again->kind != GS_OP_TAKEOVER;
+        }
+    }
+}
+
+static int plan_write(struct planning *planning, const struct gs_event *event) {
+    struct gs_repeat *repeat = planning->repeat;
+    const struct gs_slice data = gs_map_get(event->detached, "data");
+    const struct gs_slice args = gs_map_get(data, "args");
+    const bool is_call = args.length > 0 && gs_value_kind(args) == GS_KIND_MAP && gs_map_get(data, "result").length > 0;
+    if (gs_name_is_reserved(event->event_type) ||
+        (is_call && gs_map_get(gs_map_get(event->detached, "metadata"), "migration").length > 0)) {
+        repeat->obstacle = "it is an operator's change, such as a rollback or a migration: run its command again";
+        return 0;
+    }
+    int error = 0;
+    if (is_call) {
+        repeat->args = args;
+        repeat->write = (struct gs_write){.event_type = event->event_type, .actor = event->actor};
+    } else {
+        error = gs_import_make_write(planning->core, &planning->head, event, planning->arena, &repeat->write);
+    }
+    if (error != 0) {
+        repeat->obstacle =
+            error == GS_EUNSUPPORTED ? "it deletes or updates entries of a list or log: repeat it by hand" : NULL;
+        return error == GS_EUNSUPPORTED ? 0 : error;
+    }
+    drop_acquisitions(&repeat->write);
+    repeat->write.internal = false;
+    repeat->write.idempotency = event->idempotency;
+    if (!event->idempotency.present) {
+        gs_import_make_key(&planning->head, event->seq, &repeat->write.idempotency);
+    }
+    for (const struct gs_event_change *on = event->changes; error == 0 && on < event->changes + event->change_count;
+         on++) {
+        const bool has_home = gs_home_step_of(planning->core, on->aggregate_type) >= GS_HOME_STOPS;
+        repeat->home = repeat->home == NULL && has_home ? on : repeat->home;
+        error = gs_delta_visit_claims(&on->delta, add_predecessor, planning);
+    }
+    repeat->doubt = find_doubt(planning, event);
+    return error;
+}
+
+int gs_repeat_plan(const struct gs_core *core, uint32_t index, struct gs_arena *arena, struct gs_repeat **ret_repeat) {
+    GS_ASSERT(index < core->import->item_count && gs_import_is_only_listed(&core->import->items[index]));
+    const struct gs_import_item *item = &core->import->items[index];
+    const struct gs_slice record = record_of(core->import, item);
+    const void *copy = gs_arena_copy(arena, record.bytes, record.length); /* an erasure can replace the record */
+    struct gs_repeat *repeat = gs_arena_alloc(arena, sizeof *repeat);
+    struct planning planning = {.core = core, .arena = arena, .repeat = repeat};
+    if (copy == NULL || repeat == NULL) {
+        return GS_ENOMEM;
+    }
+    const struct gs_import_note *note = &core->import->notes[item->note];
+    const struct gs_head place = {.origin = item->origin, .seq = item->seq};
+    const struct gs_trust_entry *author = gs_trust_find_origin(core->config.trust, &item->origin, &item->incarnation);
+    *repeat =
+        (struct gs_repeat){.place = {index, place}, .id = place, .is_forked = !note->found && !note->is_suspension};
+    snprintf(repeat->region, sizeof repeat->region, "%s", author != NULL ? author->region : "");
+    int error = gs_merged_find_original(core, &repeat->id.origin, &repeat->id.seq);
+    error = error != 0 ? error
+                       : gs_import_decode(gs_slice_make(copy, record.length), arena, &planning.head, &planning.events);
+    if (error == 0 && is_erased(core, &planning.events[item->event])) {
+        repeat->obstacle = "its actor, its data or one of its aggregates has been erased";
+    } else if (error == 0) {
+        repeat->event = &planning.events[item->event];
+        error = plan_write(&planning, repeat->event);
+    }
+    *ret_repeat = error == 0 ? repeat : *ret_repeat;
+    return error;
+}

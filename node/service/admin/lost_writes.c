@@ -1,0 +1,229 @@
+/* Repeats or dismisses the listed lost writes, one after the other (node/core/forks/repeat.h). */
+#include "gossip/actor.h"
+#include "node/base/clock.h"
+#include "node/history/past.h"
+#include "node/model/actor.h"
+#include "node/model/commands/call.h"
+#include "node/model/commands/repeat.h"
+#include "node/runtime/gateway/bans.h"
+#include "node/service/access/audit.h"
+#include "node/service/access/caller.h"
+#include "node/service/access/causal.h"
+#include "node/service/handlers.h"
+#include "node/service/request/query.h"
+#include "node/service/request/text.h"
+#include "node/store/removal_clock.h"
+
+#include <globalstate/json_document.h>
+
+#include <stdio.h>
+
+enum { PAGE_WRITES = 1000, PAGE_MS = 2000 };
+
+enum outcome { REPEATED, RETRIED, DISMISSED, UNCONFIRMED, REJECTED, POSTPONED };
+
+struct page {
+    struct gs_forks_request wanted;
+    bool dismisses, is_preview, is_confirmed;
+    uint32_t wait_ms, count;
+    uint64_t end_mono_ms;
+    struct gs_command *plan, *write; /* owned; of the current entry */
+    struct gs_actor_id player;
+};
+
+static void free_commands(void *state) {
+    struct page *page = state;
+    gs_command_free(page->write);
+    gs_command_free(page->plan);
+    page->plan = page->write = NULL;
+}
+
+static int take_plan(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
+
+static int ask_for_plan(struct gs_request *request) {
+    struct page *page = request->state;
+    free_commands(page);
+    if ((page->plan = gs_command_new(GS_COMMAND_FORKS)) != NULL) {
+        page->plan->request.forks = page->wanted;
+    }
+    return gs_await_success(request, page->plan, take_plan);
+}
+
+/* Reports the current entry, and continues with the next one. */
+static int conclude(struct gs_request *request, enum outcome outcome, const char *detail) {
+    static const char *const names[] = {"repeated", "retried", "dismissed", "unconfirmed", "rejected", "postponed"};
+    struct page *page = request->state;
+    const struct gs_repeat *repeat = page->plan->result.forks.repeat;
+    struct gs_buffer *out = &request->response.body;
+    gs_json_object(out, NULL);
+    gs_json_open_text(out, "eventId");
+    gs_past_event_id_write(&repeat->id.origin, repeat->id.seq, out);
+    gs_json_close_text(out);
+    if (repeat->event != NULL) {
+        gs_json_slice(out, "eventType", repeat->event->event_type);
+        gs_json_slice(out, "actor", repeat->event->actor);
+        gs_json_slice(out, "aggregateType", repeat->event->changes[0].aggregate_type);
+        gs_json_slice(out, "aggregateId", repeat->event->changes[0].aggregate_id);
+    }
+    gs_json_text(out, "outcome", names[outcome]);
+    if (detail != NULL) {
+        gs_json_text(out, "detail", detail);
+    }
+    gs_json_end_object(out);
+    page->count++;
+    page->wanted.offset = (uint64_t)repeat->place.index + 1;
+    page->wanted.settled = outcome <= DISMISSED && !page->is_preview ? repeat->place : (struct gs_lost_place){0};
+    return ask_for_plan(request);
+}
+
+static int take_result(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct page *page = request->state;
+    const struct gs_command *command = page->write;
+    const struct gs_repeat *repeat = command->request.write.repeat;
+    const struct gs_write_result *result = command->result.write.items;
+    char detail[2 * GS_PROBLEM_DETAIL_MAX];
+    (void)response, (void)fault;
+    if (command->error == GS_ENOTFOUND) {
+        snprintf(detail, sizeof detail, "it has no home, so only region %s or its heir can repeat it", repeat->region);
+        return conclude(request, POSTPONED, detail);
+    }
+    if (command->error != 0) {
+        const bool has_detail = command->problem.code == command->error;
+        return conclude(request, POSTPONED, has_detail ? command->problem.detail : gs_error_message(command->error));
+    }
+    if (result->replayed && result->seq == repeat->place.event.seq &&
+        gs_origin_equal(&result->origin, &repeat->place.event.origin)) {
+        return conclude(request, POSTPONED, "this region has not yet removed the lost event from its log");
+    }
+    if (result->replayed || repeat->hold == GS_REPEAT_NAME_USED) {
+        return conclude(request, RETRIED, result->replayed && result->error != 0 ? "the retry was rejected" : NULL);
+    }
+    if (repeat->hold == GS_REPEAT_DOUBTFUL) {
+        snprintf(detail, sizeof detail, "%s%s%s", repeat->doubt != NULL ? repeat->doubt : "",
+                 repeat->doubt != NULL && repeat->conflict[0] != '\0' ? "; " : "", repeat->conflict);
+        return conclude(request, UNCONFIRMED, detail);
+    }
+    if (result->error == 0 && result->unchanged && command->request.write.call != NULL) {
+        return conclude(request, REJECTED, "the call would no longer write anything");
+    }
+    if (result->error == 0 || repeat->hold == GS_REPEAT_PREVIEWED) {
+        return conclude(request, REPEATED, NULL);
+    }
+    const struct gs_slice reason =
+        command->request.write.call != NULL ? command->request.write.call->reason : (struct gs_slice){0};
+    const struct gs_fault_info info = gs_fault_info(result->error);
+    snprintf(detail, sizeof detail, "%s: %s", info.name, result->problem.detail);
+    if (reason.length > 0) {
+        snprintf(detail, sizeof detail, "%s: %.*s", info.name, (int)reason.length, (const char *)reason.bytes);
+    }
+    return conclude(request, info.status == 503 || result->is_unreachable ? POSTPONED : REJECTED, detail);
+}
+
+/* The write keeps its actor, so the rules for that actor apply. The audit log names the operator. */
+static int submit(struct gs_request *request, struct gs_repeat *repeat, struct gs_slice player_id) {
+    struct page *page = request->state;
+    struct gs_command *command = page->write = gs_command_new(GS_COMMAND_WRITE);
+    struct gs_action_call *call = command != NULL && repeat->args.length > 0 ? gs_command_add_call(command) : NULL;
+    if (command == NULL || (call == NULL && repeat->args.length > 0)) {
+        return gs_fault_set(&request->fault, GS_ENOMEM);
+    }
+    struct gs_write_request *write = &command->request.write;
+    if (call != NULL) {
+        call->write = repeat->write;
+        call->args = repeat->args;
+        call->player = player_id;
+        call->request_id = request->id;
+    } else {
+        write->writes = &repeat->write;
+        write->count = 1;
+    }
+    const struct gs_slice actor = repeat->write.actor;
+    const size_t prefix = strlen(GS_PLAYER_PREFIX);
+    if (gs_actor_is_player(actor)) {
+        command->player = gs_slice_make(actor.bytes + prefix, actor.length - prefix);
+    }
+    if (repeat->home == NULL) {
+        write->names_this_region = strcmp(repeat->region, request->service->region) == 0;
+        write->other_region = write->names_this_region ? (struct gs_slice){0} : gs_text_slice(repeat->region);
+    }
+    repeat->is_preview = page->is_preview;
+    repeat->is_confirmed = page->is_confirmed;
+    write->repeat = repeat;
+    write->borrows = true; /* a player's home must not stay in the operator's region */
+    command->wait_ms = page->wait_ms;
+    command->waits_max = gs_request_long_waits(request)->max;
+    return gs_await_command(request, command, take_result);
+}
+
+static int repeat_write(struct gs_request *request, struct gs_repeat *repeat) {
+    struct page *page = request->state;
+    const struct gs_slice actor = repeat->event->actor;
+    page->player = gs_actor_id(actor);
+    const bool has_player = gs_actor_is_player(actor) || gs_actor_find_player(repeat->event->detached, &page->player);
+    const struct gs_slice player_id = has_player ? gs_actor_id_text(&page->player) : (struct gs_slice){0};
+    struct gs_fault ban = {0};
+    if (gs_bans_until(gs_gateway_bans(request->service->gateway), actor) > gs_removal_clock_ms() ||
+        (has_player && gs_request_check_player_ban(request, player_id, &ban) != 0)) {
+        return conclude(request, REJECTED, "banned: its actor or player is banned");
+    }
+    return submit(request, repeat, player_id);
+}
+
+static int take_plan(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct page *page = request->state;
+    struct gs_repeat *repeat = page->plan->result.forks.repeat;
+    if (repeat != NULL && (page->count == 0 || (page->count < PAGE_WRITES && gs_mono_ms() < page->end_mono_ms))) {
+        return page->dismisses            ? conclude(request, DISMISSED, NULL)
+               : repeat->obstacle != NULL ? conclude(request, REJECTED, repeat->obstacle)
+                                          : repeat_write(request, repeat);
+    }
+    (void)fault;
+    response->status = 200;
+    gs_json_end_array(&response->body);
+    if (repeat != NULL) {
+        gs_json_uint(&response->body, "next", repeat->place.index);
+    }
+    if (!page->dismisses) {
+        gs_json_text(&response->body, "warning",
+                     "Workers of subscriptions without storedIn may have processed these writes before they were lost. "
+                     "A repeated write has a new eventId, so such workers act again.");
+    }
+    gs_json_end_object(&response->body);
+    gs_request_audit_remark(request, page->is_preview ? gs_text_slice("preview") : page->wanted.event_id);
+    return 0;
+}
+
+static int begin(struct gs_request *request, bool dismisses, struct gs_fault *fault) {
+    struct page *page = gs_step_state(request, sizeof *page, free_commands);
+    if (page == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    *page = (struct page){.wanted = {.plans_repeat = true,
+                                     .offset = gs_query_uint(request, "cursor"),
+                                     .event_id = gs_query_text(request, "eventId"),
+                                     .subject = gs_query_text(request, "actor"),
+                                     .aggregate_type = gs_query_text(request, "aggregateType"),
+                                     .aggregate_id = gs_query_text(request, "aggregateId")},
+                          .dismisses = dismisses,
+                          .is_preview = gs_query_is(request, "dryRun", "true"),
+                          .is_confirmed = gs_query_is(request, "confirm", "true"),
+                          .end_mono_ms = gs_mono_ms() + PAGE_MS};
+    if (page->is_confirmed && page->wanted.event_id.length == 0) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "confirm", "needs eventId, because it applies to one write");
+    }
+    gs_json_object(&request->response.body, NULL);
+    gs_json_array(&request->response.body, "items");
+    const int error = gs_request_wait_ms(request, "Wait", &page->wait_ms, fault);
+    return error != 0 ? error : ask_for_plan(request);
+}
+
+int gs_handle_repeat_lost_writes(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response;
+    return begin(request, false, fault);
+}
+
+int gs_handle_dismiss_matching_lost_writes(struct gs_request *request, struct gs_response *response,
+                                           struct gs_fault *fault) {
+    (void)response;
+    return begin(request, true, fault);
+}

@@ -1,0 +1,44 @@
+// A suspension has lost four writes. An operator previews, repeats, confirms and dismisses them, at 1280 by 720 pixels.
+import assert from "node:assert/strict";
+import { MARKUP, confirm, eventually, leave, look, reasonsOf, request, see, settings, tell, visit } from "./harness.mjs";
+
+const { token, shots } = settings;
+
+export async function lost() {
+  const there = await tell("suspended"), page = await visit(`${there}/#token=${token}`, { viewport: { width: 1280, height: 720 } });
+  const dialog = page.getByRole("dialog"), cards = page.locator("[data-key=lost] article");
+  const stateOf = async (id) => (await request("GET", `/state/hero/${id}`, undefined, there)).state;
+  await page.getByRole("link", { name: "Conflicts" }).click();
+  await see(page, "has not applied 4 acknowledged writes");
+  await page.screenshot({ path: `${shots}/lost-list.png` });
+  await page.getByLabel("ID", { exact: true }).fill("bob");
+  await eventually(() => cards.count(), 1);
+  await page.getByRole("button", { name: "Repeat these …" }).click();
+  await see(dialog, "Repeat 1 lost write?");
+  await dialog.getByRole("button", { name: "Cancel" }).click();
+  await page.getByLabel("ID", { exact: true }).fill("");
+
+  await page.getByRole("button", { name: "Repeat all …" }).click();
+  for (const text of ["Repeat 2 of 4 lost writes?", "storedIn", "To repeat (2)", "you confirm each (1)", "Rejected (1)", MARKUP]) await see(dialog, text);
+  await page.screenshot({ path: `${shots}/lost-preview.png` });
+  await look(page, "lost");
+  assert.deepEqual(await stateOf("ada"), { gold: 10, title: "Duke" });
+  await confirm(page, "Repeat");
+  await see(page, "Result: 1 unconfirmed, 1 rejected and 2 repeated.");
+  await eventually(() => cards.count(), 2);
+  assert.deepEqual([await stateOf("ada"), await stateOf("bob")], [{ gold: 15, title: "Duke" }, { gold: 107 }]);
+  await page.screenshot({ path: `${shots}/lost-result.png` });
+
+  await cards.filter({ hasText: "is unconfirmed" }).getByRole("button", { name: "Repeat …" }).click();
+  await see(dialog, "hero/ada/title");
+  await confirm(page, "Confirm and repeat", "Ada has asked for it");
+  await eventually(() => cards.count(), 1);
+  await cards.getByRole("button", { name: "Dismiss …" }).click();
+  await confirm(page, "Dismiss");
+  await see(page, "No lost writes remain.");
+  assert.deepEqual(await stateOf("ada"), { gold: 15, title: "Knight" });
+  await eventually(async () => (await reasonsOf("/forks/refused/repeat", "admin", there)).at(-1), "Ada has asked for it");
+  assert.equal(await page.locator("img[src=x]").count(), 0);
+  await leave(page);
+  await tell("over");
+}
