@@ -28,10 +28,9 @@ import threading
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 from typing import Any, NamedTuple
 
-from support import suspensions
+from support import production, suspensions
 from support.builders import event, increment
 from support.cluster import Cluster, wait_for
 from support.http_client import token
@@ -56,12 +55,6 @@ class Call(NamedTuple):
     due: float
     ended: float
     outcome: str
-
-
-def safeguards() -> dict[str, str]:
-    text = (Path(__file__).resolve().parents[2] / "deploy/production.env").read_text(encoding="utf-8")
-    found = re.findall(r"^(GS_\w+)=(.*)$", text.partition("Safeguards")[2], re.MULTILINE)
-    return {name: value.strip("'") for name, value in found if name != "GS_JWT_AUDIENCE"}
 
 
 def populate(cluster: Any) -> None:
@@ -210,7 +203,7 @@ def run(options: argparse.Namespace, limit: str) -> int:
     with contextlib.ExitStack() as stack:
         databases = [stack.enter_context(Postgres()) for _ in range(3)]
         cluster = stack.enter_context(Cluster(options.program, start=False, GS_SYNC_INTERVAL=None, GS_HTTP_THREADS=None,
-                                              GS_SQL_LAYOUT="compact", **safeguards()))
+                                              GS_SQL_LAYOUT="compact", **production.safeguards()))
         for node, database in zip(cluster, databases):
             node.extra["DATABASE_URL"] = database.url()
         cluster.start()

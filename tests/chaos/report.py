@@ -29,6 +29,16 @@ def pauses(writes: List[Entry], injected: List[Injected]) -> List[Pause]:
     return found
 
 
+def print_verdicts(verdicts: Dict[str, Verdict]) -> None:
+    print("judges:")
+    for name, verdict in verdicts.items():
+        word = "ok" if verdict.passed else f"{len(verdict.violations)} VIOLATIONS" if verdict.violations else "NO CASES"
+        notes = "".join(f"; {what}: {count}" for what, count in verdict.counts.items())
+        print(f"  {name:29} {word}, {verdict.cases} cases{notes}")
+        for violation in verdict.violations[:VIOLATIONS_SHOWN]:
+            print(f"    {violation:.500}")
+
+
 def print_report(entries: List[Entry], injected: List[Injected], verdicts: Dict[str, Verdict],
                  problems: List[str]) -> int:
     """Returns the exit status."""
@@ -38,13 +48,7 @@ def print_report(entries: List[Entry], injected: List[Injected], verdicts: Dict[
     for kind, count in sorted(Counter(fault.kind for fault in injected).items()):
         seconds = max((pause.seconds for pause in intervals if pause.kind == kind), default=0)
         print(f"  {kind:24} {count:4}   writes paused for up to {seconds:.1f} s")
-    print("judges:")
-    for name, verdict in verdicts.items():
-        word = "ok" if verdict.passed else f"{len(verdict.violations)} VIOLATIONS" if verdict.violations else "NO CASES"
-        notes = "".join(f"; {what}: {count}" for what, count in verdict.counts.items())
-        print(f"  {name:29} {word}, {verdict.cases} cases{notes}")
-        for violation in verdict.violations[:VIOLATIONS_SHOWN]:
-            print(f"    {violation:.500}")
+    print_verdicts(verdicts)
     for problem in problems:
         print(problem)
     longest = max(intervals, default=Pause(0, "no region", "no fault"))

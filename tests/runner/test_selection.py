@@ -124,7 +124,8 @@ class Plans(unittest.TestCase):
 
     def test_a_search_takes_the_tests_that_depend_on_the_seed(self):
         plain = names(test for test in chosen("explore", 5) if test.kind == "plain")
-        self.assertLess({"simulation-a", "api_model", "canceled_twin", "differential", "mutants", "chaos"}, plain)
+        self.assertLess({"simulation-a", "api_model", "canceled_twin", "differential", "mutants", "chaos",
+                         "observed"}, plain)
         self.assertEqual({"simulation-apart", "exhaustive_list", "page_api"} & plain, set())
 
     def test_the_mutants_have_no_common_time_limit(self):

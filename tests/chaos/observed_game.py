@@ -1,0 +1,148 @@
+"""The game that the observers watch: purchases, timers, and aggregates that expire.
+
+Every call has a unique name, which is its idempotency key. The call increments the counter `/receipts/NAME` in the
+aggregate that it changes, and its timer increments `/receipts/NAME-timer`.
+"""
+import itertools
+import random
+import threading
+import time
+from typing import Any, Callable, Optional
+
+import patience
+from history import OK, REJECTED, UNKNOWN, Entry, History, now
+from support.builders import Json, assign, increment, op, patch
+from support.cluster import Cluster, Node
+from support.players import put_schema, succeed
+
+PAYING, EXPIRING = ("player", "fund"), ("match", "auction")
+TTL_SECONDS, BEAT_SECONDS, KEPT_SECONDS = 4, 1.5, 3600
+RECEIPT = 'ctx.change("player", args.id, {{op = "increment", path = {"receipts", args.name}, by = 1}})'
+ACTIONS = {"pay_out": RECEIPT, "buy": RECEIPT, "invest": RECEIPT + """
+    ctx.schedule("player", args.id, args.name, "pay_out", {id = args.id, name = args.name .. "-timer"},
+                 ctx.now + args.ms)"""}
+EXISTS = op("require", "/title", exists=True)  # A write with this condition never reuses an expired id.
+# The classes of clients/SPECIFICATION.md, section 3. The first two codes are those of `attempt`.
+UNCERTAIN = {"no_response", "store_outcome_unknown", "not_yet_stored", "shutting_down"}
+NOT_APPLIED = {"not_sent", "overloaded", "starting", "store_unavailable", "request_timeout", "draining", "wrong_region"}
+
+
+def attempt(node: Node, method: str, path: str, body: Optional[Json] = None,
+            headers: Optional[dict[str, str]] = None) -> tuple[int, Json]:
+    """Returns the status and the body. Without a response, the status is 0."""
+    client = node.client(timeout=5)
+    try:
+        response = client.call(method, path, body, headers)
+        return response.status, response.json if response.body else {}
+    except (OSError, EOFError) as error:
+        return 0, {"code": "not_sent" if isinstance(error, ConnectionRefusedError) else "no_response"}
+    finally:
+        client.close()
+
+
+def deploy(cluster: Cluster) -> None:
+    node = next(iter(cluster))
+    put_schema(node, "player", {"writes": "home"})
+    put_schema(node, "auction", {"expiry": "confirmed"})
+    for name, body in ACTIONS.items():
+        succeed(node.call("PUT", f"/actions/{name}", {"source": f"function run(ctx, args) {body} end"}))
+    patience.until("the homes take effect", lambda: all(
+        attempt(each, "GET", "/state/player/x/home")[1].get("agreed") for each in cluster), 0.1)
+
+
+class Game:
+    """The game servers of all regions. Each call runs in its own thread, so a waiting call delays no other."""
+
+    def __init__(self, cluster: Cluster, history: History, seed: int) -> None:
+        self.nodes: list[Node] = list(cluster)
+        self.history, self.seed, self.is_over = history, seed, threading.Event()
+        self.threads: list[threading.Thread] = []
+        self.lots: list[str] = []  # the aggregates that expire
+        self.lot_numbers = itertools.count()
+        for node in self.nodes:
+            self.spawn(self.play, node, random.Random(f"{seed} {node.region}"))
+
+    def spawn(self, work: Callable[..., Any], *arguments: Any) -> None:
+        thread = threading.Thread(target=work, args=arguments, daemon=True)
+        thread.start()
+        self.threads.append(thread)
+
+    def stop(self) -> None:
+        self.is_over.set()
+        patience.until("all calls end", lambda: not any(thread.is_alive() for thread in self.threads), 0.1)
+
+    def place_of_retry(self, doubted: Node) -> Optional[Node]:
+        """Rule 3.10 of the client specification."""
+        is_pending = False
+        for node in (node for node in self.nodes if node is not doubted):
+            status, body = attempt(node, "POST", "/state/read", {"aggregates": []},
+                                   {"Idempotency-Region": doubted.region})
+            if status == 200 and body.get("failover") != "pending":
+                return node if body.get("failover") == "heir" else doubted
+            is_pending |= status == 200
+        return None if is_pending else doubted
+
+    def call(self, own: Node, name: str, operation: str, aggregate: str, body: Json, is_safe: bool = False) -> bool:
+        """Retries as a client library does, but without a deadline. Returns true if the call has succeeded."""
+        request = ("POST", f"/actions/{operation}") if operation in ACTIONS else ("PATCH", f"/state/{aggregate}")
+        others = itertools.cycle(sorted(self.nodes, key=lambda node: node is not own))
+        start, doubted, attempts = now(), list[Node](), []
+        while True:
+            if node := self.place_of_retry(doubted[0]) if doubted else next(others):
+                status, response = attempt(node, *request, body, {
+                    "Idempotency-Key": name, "Idempotency-Region": (doubted or [node])[0].region,
+                    "Prefer": "return=minimal", "Stored-In": "2" if is_safe else ""})
+                attempts.append(f"{node.region} {status} {response.get('code', '')}")
+                if response.get("code") in UNCERTAIN:
+                    doubted.append(node)
+                elif response.get("code") not in NOT_APPLIED and response.get("failover") != "pending":
+                    break
+            time.sleep(0.5)
+        outcome = OK if status < 300 else UNKNOWN if set(doubted) - {node} and node is doubted[0] else REJECTED
+        self.history.add(Entry(own.region, node.region, operation, {"write": name, "aggregate": aggregate,
+                               "safe": is_safe}, start, now(), {"outcome": outcome, "attempts": attempts}))
+        return outcome == OK
+
+    def bid(self, node: Node, name: str, lot: str, delay: float) -> None:
+        time.sleep(delay)
+        self.call(node, name, "bid", lot, patch(EXISTS, receipt(name)))
+
+    def host(self, node: Node, kind: str, name: str, is_kept: bool) -> None:
+        """Creates an aggregate and renews it, while all regions bid. Then abandons it, or keeps it for an hour."""
+        lot, dice = f"{kind}/{name}", random.Random(f"{self.seed} {name}")
+        expiry, heartbeats = op("expire", inSeconds=TTL_SECONDS), dice.choice((0, 0, 0, 2, 5, 9))
+        if not self.call(node, name, "open", lot, patch(assign("/title", name), receipt(name), expiry)):
+            return
+        self.lots.append(lot)
+        for number in range(3):
+            delay = dice.uniform(0, TTL_SECONDS + heartbeats * BEAT_SECONDS)
+            self.spawn(self.bid, dice.choice(self.nodes), f"{name}-bid{number}", lot, delay)
+        for beat in range(heartbeats + is_kept):
+            operation, seconds = ("renew", TTL_SECONDS) if beat < heartbeats else ("keep", KEPT_SECONDS)
+            time.sleep(BEAT_SECONDS)
+            if not self.call(node, f"{name}-{beat}", operation, lot, patch(EXISTS, op("expire", inSeconds=seconds))):
+                return
+
+    def open_lots(self) -> None:
+        """Gives the next fault an abandoned and a kept aggregate of each type in each region."""
+        for node, kind, is_kept in itertools.product(self.nodes, EXPIRING, (False, True)):
+            self.spawn(self.host, node, kind, f"{node.region}-lot{next(self.lot_numbers)}", is_kept)
+
+    def play(self, node: Node, dice: random.Random) -> None:
+        for number in itertools.count():
+            if self.is_over.wait(dice.uniform(0, 0.8)):
+                return
+            name, is_safe = f"{node.region}-{number}", dice.random() < 0.5
+            kind = dice.choice(("buy", "buy", "invest", "donate") * 3 + EXPIRING)
+            player = f"{(node if dice.random() < 0.9 else dice.choice(self.nodes)).region}-{dice.randrange(4)}"
+            if kind in ACTIONS:
+                arguments = {"id": player, "name": name, "ms": dice.randrange(200, 6000)}
+                self.spawn(self.call, node, name, kind, f"player/{player}", arguments, is_safe)
+            elif kind == "donate":  # A fund has no home, so a returning region merges these writes.
+                self.spawn(self.call, node, name, kind, f"fund/{player}", patch(receipt(name)), is_safe)
+            else:
+                self.spawn(self.host, node, kind, name, dice.random() < 0.5)
+
+
+def receipt(name: str) -> Json:
+    return increment(f"/receipts/{name}")
