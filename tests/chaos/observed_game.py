@@ -28,9 +28,9 @@ NOT_APPLIED = {"not_sent", "overloaded", "starting", "store_unavailable", "reque
 
 
 def attempt(node: Node, method: str, path: str, body: Optional[Json] = None,
-            headers: Optional[dict[str, str]] = None) -> tuple[int, Json]:
+            headers: Optional[dict[str, str]] = None, timeout: float = patience.SECONDS) -> tuple[int, Json]:
     """Returns the status and the body. Without a response, the status is 0."""
-    client = node.client(timeout=5)
+    client = node.client(timeout=timeout)
     try:
         response = client.call(method, path, body, headers)
         return response.status, response.json if response.body else {}
@@ -76,7 +76,7 @@ class Game:
         is_pending = False
         for node in (node for node in self.nodes if node is not doubted):
             status, body = attempt(node, "POST", "/state/read", {"aggregates": []},
-                                   {"Idempotency-Region": doubted.region})
+                                   {"Idempotency-Region": doubted.region}, 2)
             if status == 200 and body.get("failover") != "pending":
                 return node if body.get("failover") == "heir" else doubted
             is_pending |= status == 200
@@ -91,7 +91,7 @@ class Game:
             if node := self.place_of_retry(doubted[0]) if doubted else next(others):
                 status, response = attempt(node, *request, body, {
                     "Idempotency-Key": name, "Idempotency-Region": (doubted or [node])[0].region,
-                    "Prefer": "return=minimal", "Stored-In": "2" if is_safe else ""})
+                    "Prefer": "return=minimal", "Stored-In": "2" if is_safe else ""}, 5)
                 attempts.append(f"{node.region} {status} {response.get('code', '')}")
                 if response.get("code") in UNCERTAIN:
                     doubted.append(node)
@@ -103,9 +103,9 @@ class Game:
                                "safe": is_safe}, start, now(), {"outcome": outcome, "attempts": attempts}))
         return outcome == OK
 
-    def bid(self, node: Node, name: str, lot: str, delay: float) -> None:
+    def bid(self, node: Node, name: str, lot: str, delay: float, is_safe: bool) -> None:
         time.sleep(delay)
-        self.call(node, name, "bid", lot, patch(EXISTS, receipt(name)))
+        self.call(node, name, "bid", lot, patch(EXISTS, receipt(name)), is_safe)
 
     def host(self, node: Node, kind: str, name: str, is_kept: bool) -> None:
         """Creates an aggregate and renews it, while all regions bid. Then abandons it, or keeps it for an hour."""
@@ -116,11 +116,12 @@ class Game:
         self.lots.append(lot)
         for number in range(3):
             delay = dice.uniform(0, TTL_SECONDS + heartbeats * BEAT_SECONDS)
-            self.spawn(self.bid, dice.choice(self.nodes), f"{name}-bid{number}", lot, delay)
+            self.spawn(self.bid, dice.choice(self.nodes), f"{name}-bid{number}", lot, delay, dice.random() < 0.15)
         for beat in range(heartbeats + is_kept):
             operation, seconds = ("renew", TTL_SECONDS) if beat < heartbeats else ("keep", KEPT_SECONDS)
             time.sleep(BEAT_SECONDS)
-            if not self.call(node, f"{name}-{beat}", operation, lot, patch(EXISTS, op("expire", inSeconds=seconds))):
+            renewal = patch(EXISTS, op("expire", inSeconds=seconds))
+            if not self.call(node, f"{name}-{beat}", operation, lot, renewal, dice.random() < 0.15):
                 return
 
     def open_lots(self) -> None:

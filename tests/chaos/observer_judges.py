@@ -96,9 +96,9 @@ def no_void_expiry(facts: Facts) -> Verdict:
     verdict = Verdict()
     for region in facts.regions:
         entries = [entry for entry in facts.successful("receive") if entry.region == region and entry.client != "sql"]
-        renewals = defaultdict(list)
+        renewals, not_lost = defaultdict(list), {event["eventId"] for event in received(of(facts, "feed", region))}
         for entry in entries:
-            for event in entry.result["events"]:
+            for event in (event for event in entry.result["events"] if event["eventId"] in not_lost):
                 renewals[aggregate_of(event)].append((renewed_until(event), entry))
         for entry in entries:
             for event in (event for event in entry.result["events"] if event["eventType"] == "gs.expired"):
@@ -123,7 +123,7 @@ def final_states_readable(facts: Facts) -> Verdict:
             calls[call.arguments["aggregate"]].append(call)
     for region, states in facts.finals.items():
         reported = {worker: {aggregate_of(event) for event in received(of(facts, worker, region))
-                             if event["eventType"] == "gs.expired"} for worker in ("all", "expiries")}
+                             if event["eventType"] == "gs.expired"} for worker in ("all", "lots", "expiries")}
         reads = [entry.result for entry in facts.successful("read-final") if entry.region == region]
         for lot, writes in calls.items():
             accepted = {call.operation for call in writes if call.outcome == OK}
@@ -147,12 +147,17 @@ def final_states_readable(facts: Facts) -> Verdict:
 
 
 def copies_equal(facts: Facts) -> Verdict:
-    """The operations that the feed, a worker and SQL publish add up to the region's states."""
+    """The operations that the feed, a worker and SQL publish add up to the region's states.
+
+    The worker `lots` has no storedIn, so it also receives first attempts that a suspension undoes."""
     verdict = Verdict()
+    retried = {call.arguments["aggregate"] for call in facts.writes.values() if len(call.result["attempts"]) > 1}
     for region, states in facts.finals.items():
-        for source in ("feed", "all", "sql"):
+        for source in ("feed", "all", "lots", "sql"):
             copy = copy_of(received(of(facts, source, region)))
             for name in sorted({*states, *copy}):
+                if source == "lots" and (name in retried or name.startswith(PAYING)):
+                    continue
                 verdict.check(copy[name] == states.get(name),
                               f"the copy from {source} in {region} has {name} as {copy[name]}, not {states.get(name)}")
     return verdict

@@ -15,12 +15,14 @@ from support.cluster import Node
 from support.players import succeed
 from support.postgres import Postgres
 
-PAUSE_SECONDS = 0.3
+PAUSE_SECONDS = 0.7
 SUBSCRIPTIONS: dict[str, Json] = {
     "all": {"types": PAYING + EXPIRING, "storedIn": 2},
     "own": {"types": PAYING, "storedIn": 2, "regions": "own"},
+    "lots": {"types": EXPIRING},
     "expiries": {"types": EXPIRING, "eventTypes": ["gs.expired"]},
 }
+NO_LAG = {"events": 0, "seconds": 0}
 EVENTS_SQL = """SELECT json_build_object('eventId', origin || '-' || seq, 'aggregateType', aggregate_type,
     'aggregateId', aggregate_id, 'eventType', event_type, 'ops', ops)
     FROM global_state.event_store ORDER BY aggregate, version"""
@@ -37,7 +39,7 @@ class Observers:
         self.threads = [threading.Thread(target=self.follow_feed, daemon=True)]
         for name, settings in SUBSCRIPTIONS.items():
             settings = {key: value for key, value in settings.items() if uses_stored_in or key != "storedIn"}
-            succeed(node.call("PUT", self.path(name), {**settings, "from": "start", "ackSeconds": 3, "retries": 100}))
+            succeed(node.call("PUT", self.path(name), {**settings, "from": "start", "ackSeconds": 9, "retries": 99}))
             self.threads.append(threading.Thread(target=self.work, args=(name,), daemon=True))
         for thread in self.threads:
             thread.start()
@@ -51,7 +53,7 @@ class Observers:
     def work(self, name: str) -> None:
         while not self.is_over.wait(PAUSE_SECONDS):
             start = now()
-            _, taken = attempt(self.node, "POST", self.path(name) + "/take", {"limit": 1000, "waitMs": 1000})
+            _, taken = attempt(self.node, "POST", self.path(name) + "/take", {"limit": 200, "waitMs": 2000})
             if taken.get("events"):
                 self.record(name, "receive", start, events=taken["events"])
                 for event in taken["events"] if name == "expiries" else ():
@@ -89,8 +91,7 @@ class Observers:
         def wait(what: str, condition: Callable[[], Any]) -> None:
             patience.until(f"{what} of {self.node.region} catches up", condition, 0.2)
         for name in SUBSCRIPTIONS:
-            wait(f"the worker {name}", lambda: self.node.call("GET", self.path(name)).json["lag"] == {
-                "events": 0, "seconds": 0})
+            wait(f"the worker {name}", lambda: attempt(self.node, "GET", self.path(name))[1].get("lag") == NO_LAG)
         self.is_over.set()
         wait("the feed", lambda: not any(thread.is_alive() for thread in self.threads))
         for lot, version in self.expired.items():  # An announcement precedes the last writes.

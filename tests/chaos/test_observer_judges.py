@@ -24,7 +24,7 @@ class Judges(unittest.TestCase):
                                            ("m", "keep", "match/m"), ("a", "open", "auction/a"),
                                            ("b", "bid", "auction/a")):
             self.add("game", operation, {"write": name, "aggregate": aggregate, "safe": name == "i"}, attempts=[""])
-        self.add("game", "bid", {"write": "late", "aggregate": "auction/a"}, outcome=REJECTED)
+        self.add("game", "bid", {"write": "late", "aggregate": "auction/a"}, outcome=REJECTED, attempts=[""])
         paid = [event(name, "player/p", increment(f"/receipts/{name}")) for name in ("i", "i-timer")]
         self.lost = event("lost", "player/p", increment("/receipts/lost"))
         self.void = event("void", "match/m", kind="gs.expired")
@@ -35,7 +35,7 @@ class Judges(unittest.TestCase):
         self.add("feed", "reset")
         self.taken = {client: self.add(client, "receive", events=copy.deepcopy(each))["events"] for client, each in (
             ("feed", [*events, self.void]), ("all", events + paid), ("own", paid), ("expiries", [expiry]),
-            ("sql", events))}
+            ("lots", events[2:]), ("sql", events))}
         self.final = self.add("expiries", "read-final", aggregate="auction/a", final=True,
                               state={"receipts": {"a": 1, "b": 1}})
         self.states = self.add("administrator", "read-all", states={
@@ -111,7 +111,7 @@ class Judges(unittest.TestCase):
         self.assertTrue(judge(self.entries)[COPIES].passed)
 
     def test_a_late_write_that_is_never_deleted(self) -> None:
-        for source in ("feed", "all", "sql"):
+        for source in ("feed", "all", "lots", "sql"):
             self.taken[source].append(event("b", "auction/a", increment("/receipts/b")))
             self.assert_rejected(COPIES, f"{source} in eu has auction/a")
 
