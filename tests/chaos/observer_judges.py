@@ -89,26 +89,31 @@ def paid_once(facts: Facts) -> Verdict:
 
 
 def no_void_expiry(facts: Facts) -> Verdict:
-    """No worker receives an expiry if its region already has a renewal that lasts beyond the expiry's event.
+    """No worker receives an expiry if its region already has a renewal that outlasts all announcements so far.
 
     The region has the renewal if an observer there received it before the worker polled, or if the worker receives it
-    in the same response. Without such an expiry in any feed, the judge has no cases."""
+    in the same response. Without a void expiry in any feed, the judge has no cases."""
     verdict = Verdict()
     for region in facts.regions:
-        entries = [entry for entry in facts.successful("receive") if entry.region == region and entry.client != "sql"]
-        renewals, not_lost = defaultdict(list), {event["eventId"] for event in received(of(facts, "feed", region))}
-        for entry in entries:
-            for event in (event for event in entry.result["events"] if event["eventId"] in not_lost):
+        seen = [(event, entry) for entry in facts.successful("receive") for event in entry.result["events"]
+                if entry.region == region and entry.client != "sql"]
+        expiries = [(event, entry) for event, entry in seen if event["eventType"] == "gs.expired"]
+        not_lost = {event["eventId"] for event in received(of(facts, "feed", region))}
+        renewals, announced = defaultdict(list), defaultdict(list)
+        for event, entry in seen:
+            if event["eventId"] in not_lost:
                 renewals[aggregate_of(event)].append((renewed_until(event), entry))
-        for entry in entries:
-            for event in (event for event in entry.result["events"] if event["eventType"] == "gs.expired"):
-                is_void = any(until > seconds(event["timestamp"]) and (seen.end < entry.start or seen is entry)
-                              for until, seen in renewals[aggregate_of(event)])
-                if entry.client != "feed":
-                    verdict.check(not is_void, f"the worker {entry.client} in {region} received the void expiry "
-                                  f"{event['eventId']} of {aggregate_of(event)} at {entry.end}")
-                elif is_void:
-                    verdict.counts["void expiries in the feeds"] += 1
+        for event, _ in expiries:
+            announced[aggregate_of(event)].append(seconds(event["timestamp"]))
+        for event, entry in expiries:
+            lot = aggregate_of(event)
+            latest = max(time for time in announced[lot] if time <= max(entry.end, seconds(event["timestamp"])))
+            is_void = any(until > latest and (by.end < entry.start or by is entry) for until, by in renewals[lot])
+            if entry.client != "feed":
+                verdict.check(not is_void, f"the worker {entry.client} in {region} received the void expiry "
+                              f"{event['eventId']} of {lot} at {entry.end}")
+            elif is_void:
+                verdict.counts["void expiries in the feeds"] += 1
     return verdict if verdict.counts else Verdict(0, verdict.violations)
 
 

@@ -13,7 +13,7 @@ PAID, VOID, FINAL, COPIES = JUDGES
 def event(id: str, aggregate: str, *ops: Json, kind: str = "state.patch") -> Json:
     type, name = aggregate.split("/")
     return {"eventId": id, "aggregateType": type, "aggregateId": name, "eventType": kind, "ops": list(ops),
-            "timestamp": "2026-01-01T12:00:00.000Z"}
+            "timestamp": "1970-01-01T00:00:00.000Z"}
 
 
 class Judges(unittest.TestCase):
@@ -28,7 +28,7 @@ class Judges(unittest.TestCase):
         paid = [event(name, "player/p", increment(f"/receipts/{name}")) for name in ("i", "i-timer")]
         self.lost = event("lost", "player/p", increment("/receipts/lost"))
         self.void = event("void", "match/m", kind="gs.expired")
-        self.renewal = event("m", "match/m", assign("/title", "m"), op("expire", at="2026-01-01T13:00:00.000Z"))
+        self.renewal = event("m", "match/m", assign("/title", "m"), op("expire", at="1970-01-01T00:01:00.000Z"))
         expiry = event("end", "auction/a", op("unset", ""), kind="gs.expired")
         events = [*paid, self.renewal, event("a", "auction/a", increment("/receipts/a")), expiry]
         self.add("feed", "receive", events=[self.lost])
@@ -81,6 +81,11 @@ class Judges(unittest.TestCase):
         self.assertTrue(judge(self.entries)[VOID].passed)
         first.result["events"].append(self.renewal)
         self.assert_rejected(VOID, "void expiry void")
+
+    def test_a_second_report_of_a_true_expiry_is_not_void(self) -> None:
+        true = {**self.void, "eventId": "true", "timestamp": "1970-01-01T00:01:00.000Z"}
+        self.entries.append(Entry("all", "eu", "receive", {}, 61, 62, {"outcome": OK, "events": [true, self.void]}))
+        self.assertTrue(judge(self.entries)[VOID].passed)
 
     def test_a_history_without_a_void_expiry_proves_nothing(self) -> None:
         self.taken["feed"].pop()
