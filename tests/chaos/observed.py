@@ -17,7 +17,8 @@ from typing import Callable
 import observer_judges
 import patience
 import report
-from history import History
+from history import History, load
+from judges import Facts
 from observed_game import EXPIRING, KEPT_SECONDS, TTL_SECONDS, Game, attempt, deploy
 from observers import Observers
 from support import production, suspensions
@@ -83,13 +84,19 @@ class Faults:
     def database_crash(self, node: Node) -> None:
         self.databases[node.region].restart()
 
+    def has_caused_void_expiry(self) -> bool:
+        with self.game.history.lock:
+            facts = Facts(load(self.game.history.path))
+        return observer_judges.no_void_expiry(facts).cases > 0
+
     def run(self, seconds: float) -> None:
-        """Alternates between faults with and without a suspension, and begins with a partition."""
+        """Begins with a partition, and alternates between faults without and with a suspension. On a busy machine,
+        the first faults may give a judge no case, so the history then continues."""
         end = time.monotonic() + seconds
         severe = [self.partition, self.cannot_send, self.partition_and_restart, self.crash]
         mild = [self.short_partition, self.broken_link, self.restart, self.database_crash]
         self.strike(self.partition)
-        while time.monotonic() < end:
+        while time.monotonic() < end + (0 if self.has_caused_void_expiry() else patience.SECONDS):
             self.strike(self.dice.choice(mild))
             self.strike(self.dice.choice(severe))
 
@@ -153,7 +160,7 @@ def play(options: argparse.Namespace, history: History, logs: Path) -> None:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program", metavar="GLOBALSTATE")
-    parser.add_argument("--seconds", type=float, default=30, help="begin further faults for so long (default: 30)")
+    parser.add_argument("--seconds", type=float, default=25, help="begin further faults for so long (default: 25)")
     parser.add_argument("--without-stored-in", action="store_true",
                         help="subscribe without storedIn, so that the workers pay for lost writes")
     options = parser.parse_args()

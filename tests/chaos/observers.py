@@ -35,7 +35,7 @@ class Observers:
     def __init__(self, node: Node, database: Postgres, history: History, uses_stored_in: bool) -> None:
         self.node, self.database, self.history = node, database, history
         self.is_over = threading.Event()
-        self.expired: dict[str, int] = {}  # the version of each aggregate's latest gs.expired event
+        self.not_final: dict[str, int] = {}  # the version of each expiry whose state was not final yet
         self.threads = [threading.Thread(target=self.follow_feed, daemon=True)]
         for name, settings in SUBSCRIPTIONS.items():
             settings = {key: value for key, value in settings.items() if uses_stored_in or key != "storedIn"}
@@ -61,13 +61,15 @@ class Observers:
                 attempt(self.node, "POST", self.path(name) + "/done", {"lease": taken["lease"]})
 
     def read_final_state(self, lot: str, version: int) -> None:
-        start, self.expired[lot] = now(), version
+        start, self.not_final[lot] = now(), version
 
         def read() -> list[Json]:
             status, body = attempt(self.node, "GET", f"/state/{lot}?atVersion={version}")
             return [body] if status not in (0, 503) else []
         body, = patience.until(f"{self.node.region} responds", read)
         self.record("expiries", "read-final", start, aggregate=lot, **body.get("expired", {"response": body}))
+        if body.get("expired", {}).get("final"):
+            del self.not_final[lot]
 
     def follow_feed(self) -> None:
         """Starts again with an empty copy if its cursor covers a lost write."""
@@ -94,7 +96,7 @@ class Observers:
             wait(f"the worker {name}", lambda: attempt(self.node, "GET", self.path(name))[1].get("lag") == NO_LAG)
         self.is_over.set()
         wait("the feed", lambda: not any(thread.is_alive() for thread in self.threads))
-        for lot, version in self.expired.items():  # An announcement precedes the last writes.
+        for lot, version in list(self.not_final.items()):
             self.read_final_state(lot, version)
         wait("SQL", lambda: self.database.query(BEHIND_SQL) == [["0"]])
         self.record("sql", "receive", now(), events=[json.loads(row) for row, in self.database.query(EVENTS_SQL)])
