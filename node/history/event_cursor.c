@@ -13,7 +13,8 @@ void gs_event_cursor_close(struct gs_event_cursor *cursor) {
         gs_past_record_close(cursor->record);
         free(cursor->record);
     }
-    *cursor = (struct gs_event_cursor){.past = cursor->past, .cache = cursor->cache, .problem = cursor->problem};
+    *cursor = (struct gs_event_cursor){
+        .past = cursor->past, .cache = cursor->cache, .problem = cursor->problem, .publishes = cursor->publishes};
 }
 
 /* Loading also hides what is erased, in a record that is already loaded too. */

@@ -16,11 +16,12 @@
 #include "node/history/past.h"
 #include "node/store/index/published_ops.h"
 
-/* The caller zeroes a cursor and sets the first three members, which are borrowed. A cursor may be moved in memory. */
+/* The caller zeroes a cursor and sets the first four members; it borrows them. A cursor may be moved in memory. */
 struct gs_event_cursor {
     const struct gs_past *past;
     struct gs_past_records *cache; /* shared decoded records; if NULL, the cursor owns one record */
     struct gs_problem *problem;    /* NULL, or receives the description of damage */
+    bool publishes;                /* it shows the operations that add up to the state (published_ops.h) */
 
     const struct gs_event *event;         /* the current event, or NULL */
     const struct gs_event_change *change; /* its selected change, or NULL */

@@ -106,6 +106,10 @@ int gs_event_cursor_write_ops(const struct gs_event_cursor *cursor, const struct
 
 enum ops { NO_OPS, OWN_OPS, PUBLISHED_OPS };
 
+static enum ops ops_of(const struct gs_event_cursor *cursor) {
+    return cursor->publishes ? PUBLISHED_OPS : OWN_OPS;
+}
+
 /* The members of what an event did to one aggregate. */
 static int write_change(const struct gs_event_cursor *cursor, const struct gs_event_change *change, enum ops ops,
                         struct gs_buffer *out) {
@@ -172,7 +176,7 @@ static void write_others(const struct gs_event *event, const struct gs_event_cha
 
 static int write_one(const struct gs_event_cursor *cursor, const struct gs_event_change *only,
                      const struct gs_past_filter *filter, struct gs_buffer *out) {
-    int error = write_change(cursor, only, PUBLISHED_OPS, out);
+    int error = write_change(cursor, only, ops_of(cursor), out);
     gs_timers_write_changes(&only->delta, out);
     if (error == 0 && cursor->event->change_count > 1) {
         write_others(cursor->event, only, filter, out);
@@ -193,7 +197,7 @@ static int write_several(const struct gs_event_cursor *cursor, const struct gs_p
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
         if (shows(filter, &event->changes[i])) {
             gs_json_object(out, NULL);
-            error = write_change(cursor, &event->changes[i], PUBLISHED_OPS, out);
+            error = write_change(cursor, &event->changes[i], ops_of(cursor), out);
             gs_timers_write_changes(&event->changes[i].delta, out);
             gs_json_end_object(out);
         }

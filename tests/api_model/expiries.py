@@ -56,14 +56,18 @@ def expired(session: Session, step: Step) -> None:
         raise Skip("no expiry under the current schema, or the region that writes its events may be unavailable")
     since = world.state_of(key, expiry.saw).expiry.earliest - 0.002
 
-    def written() -> set[str]:
+    def written() -> dict[str, int]:
         items = session.pages("history", region, f"/events/{session.name(key)}?limit=1000", "events")
-        return {item["eventType"] for item in items
+        return {item["eventType"]: item["version"] for item in items
                 if item["eventType"].startswith("gs.expir") and seconds(item["timestamp"]) >= since}
 
     stages = ("gs.expired",) if schema.has_homes else STAGES[schema.confirms_expiry]
     wanted = set(stages if world.is_linked else stages[:1])
-    session.eventually(lambda: Difference("expiry: an event is missing", f"{key} in {region}: {wanted - written()}"),
-                       lambda: wanted <= written())
+    session.eventually(lambda: Difference("expiry: an event is missing", f"{key} in {region} has {written()}"),
+                       lambda: wanted <= written().keys())
     if schema.has_homes or world.is_unacknowledged(key, region):
         expect("expiry: events", sorted(written()), sorted(wanted), f"{key} in {region}")
+    if world.is_linked:
+        answer = session.get(region, f"/state/{session.name(key)}?atVersion={written()['gs.expired']}")
+        final = schema.shown(world.state_of(key, expiry.saw).document or {})
+        expect("expiry: final state", answer.json.get("expired"), {"state": final, "final": True}, key)

@@ -6,6 +6,7 @@ simulation = static_library('simulation', files(
   'nodes.c', 'once.c', 'requests.c', 'rewinds.c', 'rights.c', 'rows.c', 'rules.c', 'snapshot.c', 'standbys.c', 'story.c', 'truncation.c', 'verify.c', 'versions.c', 'volatiles.c', 'witness.c', 'world.c', '../../node/store/log/base.c',
   '../../node/store/log/truncate.c',
   'log_reader.c', 'verdicts.c', 'verdicts_model.c', '../../node/store/index/version_list.c',
+  '../../node/store/index/aggregate_log.c', '../../node/store/index/published_ops.c',
   'isolation_checks.c', 'outages.c', 'suspension_checks.c', 'suspension_play.c', 'suspensions.c', 'workers.c',
   ),
   tally,
@@ -177,8 +178,7 @@ test('simulation-return-law-regressions', test_return_law, args: ['--first', '1'
 
 test_expiry_law = executable(
   'test_expiry_law',
-  files('expiry_observers.c', 'lobbies.c', 'return_history.c', 'sessions.c', 'test_expiry_law.c',
-    '../../node/store/index/aggregate_log.c', '../../node/store/index/published_ops.c'),
+  files('expiry_observers.c', 'lobbies.c', 'return_history.c', 'sessions.c', 'test_expiry_law.c'),
   link_with: simulation,
   dependencies: [cheap_signatures, core, verdicts, test_batches, cmocka],
   include_directories: root_include,

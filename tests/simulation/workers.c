@@ -1,5 +1,6 @@
 #include "tests/simulation/workers.h"
 
+#include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/waits/copies.h"
 #include "tests/simulation/losses.h"
@@ -7,6 +8,7 @@
 #include "tests/simulation/suspensions.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 enum { STORED_IN = 2, POLL_MS = 100, DELIVERY_MS = 15000 };
 
@@ -58,12 +60,20 @@ void sim_workers_take(struct sim_world *world) {
     }
 }
 
+static bool is_of_other_region(const struct sim_world *world, uint32_t node, const struct gs_head *event) {
+    const struct gs_origin_state *author = gs_registry_find(world->nodes[0].core, &event->origin);
+    return author != NULL && memcmp(&author->key, &world->nodes[node].keys.public_key, sizeof author->key) != 0;
+}
+
 /* Returns the reason why an event that two regions had stored may be lost, or NULL. */
 static const char *find_excuse(const struct sim_world *world, const struct gs_head *event) {
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
         const struct sim_loss *loss = sim_loss_find(world, i, &event->origin, event->seq);
         if (loss != NULL && loss->cause == SIM_LOSS_FAULT) {
             return "one region lost its disk, and the other was suspended";
+        }
+        if (loss != NULL && world->play->disk_lost_ms[i] > 0 && is_of_other_region(world, i, event)) {
+            return "a voter stored it after the loss of its disk and its vote";
         }
     }
     return NULL;
@@ -89,7 +99,8 @@ void sim_workers_check(struct sim_world *world) {
         check_kept(world, i, &final);
     }
     const uint64_t end_ms = world->now_ms + DELIVERY_MS;
-    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+    const uint32_t members = world->plan.nodes - (world->retired ? 1 : 0); /* a retired region receives nothing */
+    for (uint32_t i = 0; i < members; i++) {
         while (!world->failed && !gs_vector_covers(&world->play->delivered[i], &final)) {
             sim_suspensions_pass(world, POLL_MS);
             if (world->now_ms > end_ms) {

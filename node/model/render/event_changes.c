@@ -19,9 +19,7 @@ void gs_render_event_ops(const struct gs_merged_runs *merges, const struct gs_ev
                          const struct gs_delta *delta, struct gs_buffer *out) {
     struct gs_delta shown = *delta;
     struct gs_buffer changes = {0};
-    if (gs_slice_is(event->event_type, GS_EXPIRY_ANNOUNCED_EVENT_TYPE)) {
-        shown.count = 0;
-    } else if (gs_event_type_has(event->event_type, GS_EVENTS_SILENT)) {
+    if (gs_event_type_has(event->event_type, GS_EVENTS_SILENT)) {
         for (uint32_t i = 0; i < delta->count; i++) {
             if (delta->changes[i].kind != GS_OP_UNSET) {
                 gs_buffer_append(&changes, &delta->changes[i], sizeof *delta->changes);

@@ -10,8 +10,8 @@
 bool gs_event_announces_expiry(const struct gs_event *event);
 bool gs_event_reports_announcement(const struct gs_event *event);
 
-/* Appends the operations of one of the event's deltas. Only the event gs.expired shows an expiry's `unset`, so a silent
- * deletion shows only the rights that it spends. node/store/index/published_ops.h adds what depends on history. */
+/* Appends the operations of one of the event's deltas. A silent deletion shows only the rights that it spends, because
+ * its announcement has shown the `unset`. node/store/index/published_ops.h corrects the result for copies. */
 void gs_render_event_ops(const struct gs_merged_runs *merges, const struct gs_event *event,
                          const struct gs_delta *delta, struct gs_buffer *out);
 /* Appends [{"aggregateType":…,"aggregateId":…,"ops":[…]}, …], with the operations as history shows them. */

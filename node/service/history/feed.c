@@ -60,6 +60,7 @@ int gs_feed_write(struct gs_feed *feed, uint64_t last, struct gs_fault *fault) {
                                  .context = feed};
     cursor->past = &feed->look->past;
     cursor->problem = &fault->problem;
+    cursor->publishes = true;
     int error = 0;
     while (error == 0 && feed->shown < feed->limit && feed->out->length <= GS_LOOK_BODY_MAX &&
            (error = gs_event_cursor_next(cursor, &scan, &place->position, &place->event)) > 0) {

@@ -107,8 +107,8 @@ Signature:
 StateOmitted:
   type: boolean
   description: >-
-    Present and true if `ops` would end with a `set` of the whole state, as after the renewal of an expired aggregate,
-    but the state exceeds 4 MiB. Read it with `atVersion` instead.
+    Only in the feed and for workers. Present and true if `ops` would end with a `set` of the whole state, as after
+    the renewal of an expired aggregate, but the state exceeds 4 MiB. Read it with `atVersion` instead.
 PastEvent:
   type: object
   additionalProperties: false

@@ -106,6 +106,7 @@ void gs_queue_end_read(struct gs_queue *queue) {
 static int open_cursor(struct gs_queue *queue) {
     queue->cache = queue->cache != NULL ? queue->cache : gs_shelf_take(queue->shelf);
     queue->cursor.past = &queue->past;
+    queue->cursor.publishes = true;
     queue->cursor.cache = queue->cache != NULL ? &queue->cache->records : NULL;
     queue->past.records = queue->cursor.cache;
     return queue->cache != NULL ? 0 : GS_ENOMEM;

@@ -210,8 +210,9 @@ static int write_ops(struct inquiry *inquiry, struct gs_buffer *out) {
     const struct gs_published_change *of = inquiry->of;
     const size_t start = out->length;
     struct gs_buffer state = {0};
-    gs_render_event_ops(of->merges, of->event, inquiry->correction == GS_CORRECTION_VOID ? &none : &of->change->delta,
-                        out);
+    const bool is_empty =
+        inquiry->correction == GS_CORRECTION_VOID || gs_slice_is(of->event->event_type, GS_EXPIRY_ANNOUNCED_EVENT_TYPE);
+    gs_render_event_ops(of->merges, of->event, is_empty ? &none : &of->change->delta, out);
     const bool spends = out->length > start + strlen("[]") && deletes_all(&of->change->delta) &&
                         gs_event_type_has(of->event->event_type, GS_EVENTS_SILENT);
     const int error = inquiry->correction == GS_CORRECTION_STATE ? gs_aggregate_write_json(inquiry->state, &state) : 0;

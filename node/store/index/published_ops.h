@@ -1,9 +1,8 @@
-/* The operations that the feed, histories, workers and SQL show for an event. They add up to the state, although an
+/* The operations that the feed, workers and SQL show for an event. They add up to the state, although an
  * announced expiry (node/core/state/expiry.h) shows a deletion that a late write or a renewal can contradict.
  *
- * - An announcement shows no deletion if the aggregate stays visible.
- * - The event that revives an aggregate ends with a `set` of its whole state, and so does a deletion that data
- * survives.
+ * - An announcement shows no deletion if the aggregate stays visible, or if its type confirms expiries.
+ * - A revival ends with a `set` of the aggregate's whole state, and so does a deletion that data survives.
  * - A silent deletion after late writes ends with an `unset` of the aggregate, unless data survives it.
  *
  * The result depends only on the log up to the event, so every reader in a region gets the same. If retention or damage

@@ -40,6 +40,11 @@ def differences(wanted, got, at=""):
         yield f"{at} was {str(wanted)[:200]}, is {str(got)[:200]}"
 
 
+def corrected(feed):
+    """Release 0.7 published the announcement of a confirmed expiry as a deletion, which a renewal could contradict."""
+    return [{**event, "ops": []} if event["eventType"] == "gs.expiry.announced" else event for event in feed]
+
+
 class ReleasedData(unittest.TestCase):
     def check_answers(self, cluster, ask=ask):
         for node in cluster:
@@ -59,7 +64,7 @@ class ReleasedData(unittest.TestCase):
 
         now, later = wait_for("the feed stands still", read)
         count = len(wanted["events"])
-        self.assertEqual(list(differences(wanted["events"], now[:count])), [])
+        self.assertEqual(list(differences(corrected(wanted["events"]), now[:count])), [])
         self.assertEqual(later, now[count:])
 
     def check_writes(self, cluster):

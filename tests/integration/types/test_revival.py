@@ -54,6 +54,15 @@ def renew(node, name):
         node.write(name, one)
 
 
+def feed_of(node, name):
+    events, query = [], "/events?wait=0&limit=1000&type={}&id={}".format(*name.split("/"))
+    page = get(node, query)
+    while page["events"]:
+        events += page["events"]
+        page = get(node, f"{query}&since={page['next']}")
+    return events
+
+
 def replay(events):
     """The copy that a warehouse makes of a flat aggregate."""
     copy = {}
@@ -144,15 +153,15 @@ class TwoRegions(unittest.TestCase):
             "POST", f"/subscriptions/{name}/take", {"limit": 100}).json["events"] if one["eventType"].startswith("gs.")]
 
     def assert_published(self, name, deletions, state):
-        """The history has these events with a deletion, SQL has the same operations, and they add up to `state`."""
-        history = get(self.eu, "/events/" + name)["events"]
+        """The feed has these events with a deletion, SQL has the same operations, and they add up to `state`."""
+        history = feed_of(self.eu, name)
         self.assertEqual([one["eventType"] for one in history if UNSET in one["ops"]], deletions)
         self.assertEqual({one["signature"] for one in history}, {"valid"})
         rows = self.postgres.query("SELECT ops FROM global_state.event_store WHERE "
                                    f"aggregate_id = '{name.split('/')[1]}' ORDER BY version", "eu")
         self.assertEqual([json.loads(row[0]) for row in rows], [one["ops"] for one in history])
         for node in self.cluster:
-            self.assertEqual(replay(get(node, "/events/" + name)["events"]), state, node.region)
+            self.assertEqual(replay(feed_of(node, name)), state, node.region)
 
     def take(self, node, subscription, failed=()):
         taken = succeed(node.call("POST", f"/subscriptions/{subscription}/take", {"limit": 100})).json
@@ -230,6 +239,9 @@ class TwoRegions(unittest.TestCase):
             self.assertEqual([get(node, f"/state/{name}?atVersion={at}")["state"] for at in (3, 4, 5, 6)], states)
         self.assertNotIn("expired", get(self.eu, f"/state/{name}?atVersion=3"))
         self.assert_published(name, ["gs.expired"], RENEWED)
+        for node in self.cluster:  # A history shows only what each event itself did.
+            self.assertEqual([one["ops"] for one in get(node, "/events/" + name)["events"]
+                              if any(each.get("path") == "" for each in one["ops"])], [[UNSET]])
 
     def test_a_reused_id_updates_the_renewing_region(self):
         name = "match/reused"
@@ -286,8 +298,7 @@ class TwoRegions(unittest.TestCase):
         self.assertEqual(get(self.us, f"/state/{name}?atVersion={report['version']}")["expired"],
                          {"state": RENEWED, "final": True})
         self.assertEqual(self.take(self.us, "late"), [])
-        history = get(self.eu, "/events/" + name)["events"]
-        self.assertEqual(replay(history), {"host": "bob"})
+        self.assertEqual(replay(feed_of(self.eu, name)), {"host": "bob"})
 
     def test_a_rollback_revives(self):
         name = "match/undone"
@@ -307,7 +318,7 @@ class TwoRegions(unittest.TestCase):
         expire(self.eu, name)
         self.us.write(name, RENEW)
         self.heal()
-        [renewal] = get(self.eu, f"/events/{name}?order=desc&limit=1")["events"]
+        renewal = feed_of(self.eu, name)[-1]
         self.assertEqual(([one["op"] for one in renewal["ops"]], renewal["stateOmitted"]), (["expire"], True))
 
     def test_a_confirmed_expiry_is_never_false(self):

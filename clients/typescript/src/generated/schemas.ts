@@ -55,7 +55,7 @@ export type BrokenRules = Array<{ aggregateType: Name; aggregateId: Name; path: 
 export type CancelledEvent = { eventId: string; version: Count; timestamp: Time; region: Region; eventType: Name;
     actor: string; alsoChanged: Array<{ aggregateType: Name; aggregateId: Name }> };
 export type Change = { aggregateType: Name; aggregateId: Name; version: Count; vectorClock: VectorClock;
-    once?: ChangeName; ops: Ops; timers?: TimerChanges; attempts?: Ops; erased?: boolean };
+    once?: ChangeName; ops: Ops; timers?: TimerChanges; attempts?: Ops; stateOmitted?: StateOmitted; erased?: boolean };
 export type ChangeName = string;
 export type Check = { status: "ok" | "degraded" | "down" | "starting" | "off" | "suspect" | "wrong";
     [key: string]: unknown };
@@ -193,15 +193,16 @@ export type ParkedEvents = { events: FeedEvent[]; parked: Array<{ eventId: strin
     };
 export type PastEvent = { eventId: string; aggregateType: Name; aggregateId: Name; eventType: Name; version: Count;
     vectorClock: VectorClock; region: Region; seq: Count; timestamp: Time; actor: string; once?: ChangeName; ops: Ops;
-    timers?: TimerChanges; attempts?: Ops; data: Free; metadata?: Free; erased?: boolean; dataErased?: boolean;
-    alsoChanged?: Array<{ aggregateType: Name; aggregateId: Name }>; signature: Signature; position: Count };
+    timers?: TimerChanges; attempts?: Ops; data: Free; metadata?: Free; stateOmitted?: StateOmitted; erased?: boolean;
+    dataErased?: boolean; alsoChanged?: Array<{ aggregateType: Name; aggregateId: Name }>; signature: Signature;
+    position: Count };
 export type PastEventOverSeveral = { eventId: string; eventType: Name; changes: Change[]; region: Region; seq: Count;
     timestamp: Time; actor: string; data: Free; metadata?: Free; dataErased?: boolean; signature: Signature;
     position: Count };
 export type PastState = { aggregateType: Name; aggregateId: Name; version: Count; vectorClock: VectorClock; state: Free;
     conflicts: Conflict[]; rights?: Rights; sizes?: Sizes; updatedAt: Time; expiresAt?: Time; region: Region; at?: Time;
-    atVersion?: Count; as?: Region; types?: { [key: string]: string }; exists: boolean; final: boolean;
-    currentVersion: Count };
+    atVersion?: Count; as?: Region; types?: { [key: string]: string }; expired?: { state: Free; sizes?: Sizes;
+    final: boolean }; exists: boolean; final: boolean; currentVersion: Count };
 export type Patch = { ops: Ops; once?: ChangeName; eventType?: Name; data?: Free; metadata?: Free;
     expectedVersion?: Count };
 export type PatchedState = State | AbsentState;
@@ -302,6 +303,7 @@ export type StateExport = { aggregateType: Name; aggregateId: Name; region: Regi
     violations: EventViolation[]; audit: AuditEntry[]; next: string | null };
 export type StateKey = { type?: Name; id?: Name; aggregateType?: Name; aggregateId?: Name };
 export type StateList = { items: State[]; next: string | null; usedNames?: UsedNames[] };
+export type StateOmitted = boolean;
 export type StateRead = { aggregates: StateKey[] };
 export type StateShown = State | PastState;
 export type StreamTicket = { ticket: string; expiresAt: Time };
