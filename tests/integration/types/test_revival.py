@@ -76,10 +76,10 @@ def replay(events):
 
 
 def listed(node, name):
-    """Whether the list and the index have the aggregate."""
+    """Whether the list and the index have the aggregate. Without `fields`, a large one would fill the page."""
     type, id = name.split("/")
     return [id in [item["aggregateId"] for item in get(node, f"/state/{type}{query}")["items"]]
-            for query in ("", "?where=/host:eq:ada")]
+            for query in ("?fields=/host", "?where=/host:eq:ada&fields=/host")]
 
 
 class Listener:
