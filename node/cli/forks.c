@@ -263,6 +263,9 @@ int gs_cli_forks(int argc, char **argv) {
     if (settles ? search.offset != NULL : settlement.event != NULL || settlement.applies) {
         return gs_cli_usage("forks", "--event and --yes are only for repeat and dismiss, and --offset is not");
     }
+    if (settles && (choice.keep != NULL || choice.others != NULL || choice.importer != NULL || choice.reason != NULL)) {
+        return gs_cli_usage("forks", "--keep, --others, --importer and --reason are only for decide");
+    }
     if (settlement.confirms && (!repeats || settlement.event == NULL)) {
         return gs_cli_usage("forks", "--confirm applies to one write: use repeat --event ID --confirm");
     }

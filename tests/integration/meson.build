@@ -156,6 +156,7 @@ process_tests = [
   ['lost_writes', files('membership/test_lost_writes.py'), [], 240],
   ['repeat_rules', files('membership/test_repeat.py'), ['Rules'], 240],
   ['repeat_proof', files('membership/test_repeat.py'), ['Proof'], 240],
+  ['repeat_later', files('membership/test_repeat.py'), ['LaterChanges'], 240],
   ['suspension_standbys', files('membership/test_suspension_features.py'), ['Standbys'], 600],
   ['suspension_drains', files('membership/test_suspension_features.py'), ['Drains'], 600],
   ['suspension_shards', files('membership/test_suspension_features.py'), ['Shards'], 600],

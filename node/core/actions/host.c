@@ -14,6 +14,7 @@
 #include "node/core/timers/host.h"
 #include "node/core/write/new_id.h"
 #include "node/core/write/prepare.h"
+#include "node/model/commands/repeat.h"
 
 #include <globalstate/map_keys.h>
 
@@ -155,6 +156,24 @@ static int change_once(void *context, const struct gs_script_target *name, struc
     return add_change(context, name, array, &once, ret_was_used, problem);
 }
 
+/* The repetition of a lost call creates its aggregates under the same IDs, because clients and later writes have them.
+ */
+static bool reuse_lost_id(struct gs_action_run *run, struct gs_script_target *name) {
+    const struct gs_repeat *repeat = run->command->request.write.repeat;
+    for (uint32_t i = run->next_lost_change; repeat != NULL && i < repeat->event->change_count; i++) {
+        const struct gs_event_change *lost = &repeat->event->changes[i];
+        if (lost->delta.previous == 0 && gs_slice_compare(lost->aggregate_type, name->type) == 0 &&
+            lost->aggregate_id.length == name->id.length &&
+            memcmp(lost->aggregate_id.bytes, name->id.bytes, name->id.length - GS_NEW_ID_DIGITS) == 0 &&
+            gs_cell_find(run->core, name->type, lost->aggregate_id) == NULL) {
+            name->id = lost->aggregate_id;
+            run->next_lost_change = i + 1;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The id depends on the seed and on the number of earlier creations, so a repeated run chooses the same one. */
 static int choose_id(struct gs_action_run *run, const struct gs_slice *prefix, struct gs_script_target *name,
                      struct gs_problem *problem) {
@@ -175,6 +194,10 @@ static int choose_id(struct gs_action_run *run, const struct gs_slice *prefix, s
         memcpy(id, start.bytes, start.length);
     }
     name->id = gs_slice_make(id, length + GS_NEW_ID_DIGITS);
+    if (reuse_lost_id(run, name)) {
+        run->created_count++;
+        return 0;
+    }
     uint8_t seed[GS_SCRIPT_SEED_BYTES];
     const bool may_be_used = gs_seeding_choose_ids(run->core, run->call, seed);
     for (bool tries = gs_id_valid(name->type); tries;) {

@@ -44,10 +44,11 @@ struct gs_action_run {
     const struct gs_action_target *missing;  /* the reason for GS_ACTION_NEEDS_LOAD */
     const struct gs_action_target *homeless; /* the first aggregate without a home that has a `once` name */
     uint32_t change_count, op_count, created_count;
-    uint64_t steps;          /* the cost of the host's work that the sandbox has not charged yet */
-    bool has_started;        /* the action exists and its arguments are valid */
-    bool has_copied;         /* the function has called table.copy */
-    uint32_t function_steps; /* the cost of the function, once it has succeeded */
+    uint32_t next_lost_change; /* in a repetition, where the search for the next created ID begins */
+    uint64_t steps;            /* the cost of the host's work that the sandbox has not charged yet */
+    bool has_started;          /* the action exists and its arguments are valid */
+    bool has_copied;           /* the function has called table.copy */
+    uint32_t function_steps;   /* the cost of the function, once it has succeeded */
 };
 
 /* Extends a call that the core starts. Both hooks are called for every run, and either may be NULL. */

@@ -147,6 +147,7 @@ struct gs_import_item {
     uint32_t record;   /* in the note */
     uint32_t event;    /* in the record */
     uint32_t position; /* among all events of the note */
+    bool is_rollback;
     bool has_key;
     uint8_t key[16]; /* of the event's request */
     int error;       /* 0, or why it was refused */

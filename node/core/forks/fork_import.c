@@ -118,6 +118,9 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
                                                                           .record = note->record_count,
                                                                           .event = i,
                                                                           .position = note->event_count + i};
+            const bool is_rollback = gs_slice_is(events[i].event_type, GS_ROLLBACK_EVENT_TYPE);
+            import->items[import->item_count - 1].is_rollback = is_rollback;
+            import->has_rollbacks = import->has_rollbacks || is_rollback;
             import->untried++;
         }
         if (error == 0 && events[i].idempotency.present) {

@@ -80,7 +80,8 @@ struct gs_lost_copies {
 
 /* The events of a discarded fork branch, which this node imports by writing them again as new events. */
 struct gs_import {
-    bool must_strip; /* erased data must be removed (gs_import_strip) as soon as no write is running */
+    bool must_strip;    /* erased data must be removed (gs_import_strip) as soon as no write is running */
+    bool has_rollbacks; /* an item is or was a rollback */
     struct gs_import_note *notes;
     uint32_t note_count, note_capacity;
     struct gs_import_item *items; /* the events, in the order of the log from which they were removed */

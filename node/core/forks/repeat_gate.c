@@ -11,6 +11,7 @@
 #include "node/core/write/prepare.h"
 #include "node/model/op_properties.h"
 
+#include <globalstate/expiry.h>
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
 #include <globalstate/once.h>
@@ -82,7 +83,13 @@ static uint32_t count_replacing(const struct gs_delta *delta) {
     return count;
 }
 
-/* A call that now writes another value has computed it from today's state. */
+/* A call that now writes another number has probably computed it from today's state. Other values, such as timers,
+ * often differ only by the time or a random draw. */
+static bool writes_number(const struct gs_change *change) {
+    return change->value.length > 0 &&
+           (gs_value_kind(change->value) == GS_KIND_INT || gs_value_kind(change->value) == GS_KIND_DOUBLE);
+}
+
 static bool has_same_change(const struct gs_delta *lost, const struct gs_change *change) {
     bool has = false;
     for (const struct gs_change *old = lost->changes; !has && old < lost->changes + lost->count; old++) {
@@ -116,12 +123,28 @@ static int find_overdraft(const struct comparison *comparison, const struct gs_e
     return error;
 }
 
+static void find_past_expiry(const struct comparison *comparison, const struct gs_event_change *now) {
+    for (const struct gs_change *it = now->delta.changes; it < now->delta.changes + now->delta.count; it++) {
+        if (it->path.depth == 1 && gs_slice_is(it->path.names[0], GS_EXPIRY_NAME) && it->value.length > 0 &&
+            gs_value_kind(it->value) == GS_KIND_INT &&
+            gs_cell_find(comparison->core, now->aggregate_type, now->aggregate_id) != NULL) {
+            struct gs_reader reader;
+            gs_reader_init(&reader, it->value.bytes, it->value.length);
+            if (gs_read_int(&reader) <= (int64_t)comparison->core->now_ms) {
+                report(comparison->repeat, now, &(struct gs_path){0}, "its expiry time has passed, so it would delete",
+                       "");
+            }
+        }
+    }
+}
+
 static int compare(struct comparison *comparison, const struct gs_event_change *lost,
                    const struct gs_event_change *now) {
     int error = gs_delta_visit_claims(&lost->delta, note_seen, &comparison->seen);
     for (uint32_t i = 0; error == 0 && comparison->repeat->conflict[0] == '\0' && i < now->delta.count; i++) {
         const struct gs_change *change = &now->delta.changes[i];
-        if (replaces(change, is_later, comparison) && (!comparison->is_call || has_same_change(&lost->delta, change))) {
+        if (replaces(change, is_later, comparison) &&
+            (!comparison->is_call || !writes_number(change) || has_same_change(&lost->delta, change))) {
             report(comparison->repeat, now, &change->path, "it would overwrite a later change of", "");
         }
     }
@@ -131,6 +154,7 @@ static int compare(struct comparison *comparison, const struct gs_event_change *
     if (count_replacing(&now->delta) < count_replacing(&lost->delta)) {
         report(comparison->repeat, now, &(struct gs_path){0}, "a value that it replaced or removed in", " is gone");
     }
+    find_past_expiry(comparison, now);
     return find_overdraft(comparison, now);
 }
 
@@ -184,7 +208,7 @@ int gs_repeat_admit(struct gs_core *core, struct gs_command *command) {
     struct gs_repeat *repeat = command->request.write.repeat;
     GS_ASSERT(repeat != NULL && repeat->obstacle == NULL && command->request.write.count == 1);
     repeat->conflict[0] = '\0';
-    if (command->request.write.call == NULL && review_aggregates(core, repeat)) {
+    if (review_aggregates(core, repeat) && command->request.write.call == NULL) {
         return hold(command, GS_REPEAT_NAME_USED);
     }
     struct gs_arena arena = {0};

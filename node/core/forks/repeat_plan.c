@@ -1,4 +1,4 @@
-/* Turns a listed event into a write, and finds the doubts that do not depend on the state. */
+/* Turns a listed event into a write, and finds the doubts that need no trial of it. */
 #include "node/core/closing/lease.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/private.h"
@@ -17,6 +17,8 @@
 #include "node/model/op_properties.h"
 
 #include <globalstate/json.h>
+#include <globalstate/once.h>
+#include <globalstate/schema.h>
 
 #include <stdio.h>
 
@@ -59,8 +61,13 @@ static bool inserts(const struct gs_change *change) {
     return change->kind == GS_OP_INSERT;
 }
 
+static bool counts(const struct gs_change *change) {
+    return change->kind == GS_OP_INCREMENT || change->kind == GS_OP_INCREMENT_BC;
+}
+
 static bool pays(const struct gs_change *change) {
-    return change->by < 0 || change->kind == GS_OP_UNSET || gs_op_size_of(change->kind) == GS_OP_SIZE_PAYMENT;
+    return change->by < 0 || change->kind == GS_OP_UNSET || gs_op_size_of(change->kind) == GS_OP_SIZE_PAYMENT ||
+           (gs_op_has(change->kind, GS_OPS_OVERWRITES) && change->dot_count > 0);
 }
 
 /* The log does not record whether a batch was atomic. */
@@ -91,9 +98,40 @@ static bool has_events_of_members(const struct gs_core *core) {
     return has;
 }
 
+static bool share_aggregate(const struct gs_event *a, const struct gs_event *b) {
+    bool share = false;
+    for (const struct gs_event_change *x = a->changes; x < a->changes + a->change_count; x++) {
+        for (const struct gs_event_change *y = b->changes; !share && y < b->changes + b->change_count; y++) {
+            share = gs_slice_compare(x->aggregate_type, y->aggregate_type) == 0 &&
+                    gs_slice_compare(x->aggregate_id, y->aggregate_id) == 0;
+        }
+    }
+    return share;
+}
+
+/* The notes of a list can arrive in any order, so this searches all of them. It is also true when out of memory. */
+static bool precedes_lost_rollback(const struct gs_import *import, const struct gs_event *event) {
+    bool precedes = false;
+    for (uint32_t i = 0; !precedes && import->has_rollbacks && i < import->item_count; i++) {
+        const struct gs_import_item *item = &import->items[i];
+        if (item->is_rollback && item->error != 0) {
+            struct gs_arena arena = {0};
+            struct gs_batch_head head;
+            struct gs_event *events = NULL;
+            precedes = gs_import_decode(record_of(import, item), &arena, &head, &events) != 0 ||
+                       (events[item->event].clock >= event->clock && share_aggregate(event, &events[item->event]));
+            gs_arena_close(&arena);
+        }
+    }
+    return precedes;
+}
+
 static const char *find_doubt(const struct planning *planning, const struct gs_event *event) {
     const struct gs_core *core = planning->core;
     const uint64_t earliest_ms = gs_hlc_ms(event->clock) - KEY_MARGIN_MS;
+    if (precedes_lost_rollback(core->import, event)) {
+        return "a lost rollback of its aggregate may have canceled it";
+    }
     if (!event->idempotency.present) {
         return "it had no Idempotency-Key, so the node cannot recognize a retry";
     }
@@ -106,6 +144,9 @@ static const char *find_doubt(const struct planning *planning, const struct gs_e
     }
     if (planning->repeat->home == NULL && !has_events_of_members(core)) {
         return "a region that may have applied a retry is unreachable or behind";
+    }
+    if (gs_slice_is(event->event_type, "state.put") && has_change(event, counts)) {
+        return "it saved a counter's total, of which the log has only the difference";
     }
     if (planning->repeat->args.length == 0 && may_be_part_of_trade(planning, event)) {
         return "it belongs to a batch that takes something away, and that may have been atomic";
@@ -165,6 +206,27 @@ static void drop_acquisitions(struct gs_write *write) {
     }
 }
 
+/* An imported grant merges with one of the same name. A repeated one must be skipped, like a client's. */
+static int renew_grants(struct gs_write *write, struct gs_arena *arena) {
+    for (const struct gs_write_change *on = write->changes; on < write->changes + write->change_count; on++) {
+        const bool is_named = on->op_count > 0 && gs_change_is_marker(on->ops[0].again);
+        for (struct gs_op *op = (struct gs_op *)on->ops; !is_named && op < on->ops + on->op_count; op++) {
+            if (op->once == NULL || op->member.length == 0 || gs_change_gain(op->again) == 0) {
+                continue;
+            }
+            struct gs_buffer by = {0};
+            gs_write_int(&by, gs_change_gain(op->again));
+            op->value = gs_slice_make(by.failed == 0 ? gs_arena_copy(arena, by.bytes, by.length) : NULL, by.length);
+            op->once = NULL;
+            gs_buffer_close(&by);
+            if (op->value.bytes == NULL) {
+                return GS_ENOMEM;
+            }
+        }
+    }
+    return 0;
+}
+
 static int plan_write(struct planning *planning, const struct gs_event *event) {
     struct gs_repeat *repeat = planning->repeat;
     const struct gs_slice data = gs_map_get(event->detached, "data");
@@ -188,6 +250,7 @@ static int plan_write(struct planning *planning, const struct gs_event *event) {
         return error == GS_EUNSUPPORTED ? 0 : error;
     }
     drop_acquisitions(&repeat->write);
+    error = renew_grants(&repeat->write, planning->arena);
     repeat->write.internal = false;
     repeat->write.idempotency = event->idempotency;
     if (!event->idempotency.present) {

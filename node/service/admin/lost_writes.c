@@ -208,6 +208,10 @@ static int begin(struct gs_request *request, bool dismisses, struct gs_fault *fa
                           .is_preview = gs_query_is(request, "dryRun", "true"),
                           .is_confirmed = gs_query_is(request, "confirm", "true"),
                           .end_mono_ms = gs_mono_ms() + PAGE_MS};
+    const char *length = gs_request_find_header(request, "Content-Length");
+    if ((length != NULL && strcmp(length, "0") != 0) || gs_request_find_header(request, "Transfer-Encoding") != NULL) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, NULL, "this route takes query parameters, and no body");
+    }
     if (page->is_confirmed && page->wanted.event_id.length == 0) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "confirm", "needs eventId, because it applies to one write");
     }

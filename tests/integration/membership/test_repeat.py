@@ -7,6 +7,7 @@ import glob
 import json
 import os
 import sys
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Optional
@@ -258,6 +259,66 @@ class Rules(Suspension):
         self.wait_listed(0)
         for node in self.cluster:
             wait_for("health", lambda: "writes_lost" not in str(node.call("GET", "/health").json))
+
+
+class LaterChanges(Suspension):
+    """Each scenario has a lost write whose operations alone would now give a wrong result."""
+    ACTIONS = {
+        "stamp": 'function run(ctx, a) ctx.change("hero", a.hero, {{op = "set", path = "/name", value = a.name .. '
+                 'ctx.now}}) end',
+        "plan": 'function run(ctx, a) ctx.schedule("hero", a.hero, "k", "rename", a, ctx.now + 600000) end',
+        "forge": 'function run(ctx, a) local ids = {ctx.create("hero", {n = 1}), ctx.create("item", {n = 2}), '
+                 'ctx.create("item", {n = 3})} ctx.change("hero", a.hero, {{op = "increment", path = "/gold", '
+                 'by = -10}}) return ids end'}
+    EXPECTED = {"undone": "unconfirmed rejected", "saved": "unconfirmed", "alone": "repeated", "granted": "repeated",
+                "gone": "unconfirmed", "stamped": "unconfirmed", "timed": "unconfirmed", "ends": "unconfirmed",
+                "left": "unconfirmed", "right": "unconfirmed"}
+
+    def test_a_repetition_respects_what_happened_later(self) -> None:
+        self.start()
+        ap, eu = self.ap, self.eu
+        for name, source in self.ACTIONS.items():
+            succeed(ap.call("PUT", "/actions/" + name, {"source": source, "players": True}))
+        born = next(name for name in (f"hero/born{number}" for number in range(100))
+                    if ap.call("GET", f"/state/{name}/home").json["region"] == ap.region)
+        saved = {"coins": 200, "name": "old", "gold": 150, "bag": ["ring"], "gems": 99}
+        self.isolate("smith", *self.EXPECTED)
+        write(ap, "hero/undone", increment("/gold", 9999), key="undone")
+        succeed(ap.call("POST", "/state/hero/undone/rollback", {"toVersion": 1}))
+        for name, document in (("saved", saved), ("alone", {**saved, "gold": 100, "coins": 7})):
+            succeed(ap.call("PUT", "/state/hero/" + name, document, {"Idempotency-Key": name}))
+        write(ap, "hero/granted", increment("/gold", 50, once="reward"), key="granted")
+        write(ap, born, increment("/gems", -30), key="born")
+        for action, name in (("rename", "gone"), ("stamp", "stamped"), ("plan", "timed")):
+            call(ap, action, name, "1", name="lost")
+        write(ap, "hero/ends", op("expire", inSeconds=2), key="ends")
+        expiry = time.monotonic() + 2
+        swap = [event("hero/" + name, assign("/name", "swapped")) for name in ("left", "right")]
+        succeed(ap.call("POST", "/events", {"atomic": True, "events": swap}, {"Idempotency-Key": "swap"}))
+        created = call(ap, "forge", "smith", "1").json["result"]
+        self.suspend()
+        succeed(eu.call_linked("PUT", "/state/hero/saved", saved))
+        write(eu, "hero/granted", increment("/gold", 7, once="reward"))
+        write(eu, born, increment("/gems", -5))
+        succeed(eu.call_linked("DELETE", "/state/hero/gone"))
+        for action, name in (("stamp", "stamped"), ("plan", "timed")):
+            call(eu, action, name, "2", name="later")
+        write(eu, "hero/left", assign("/name", "later"))
+        self.bring_back(13)
+        time.sleep(max(0, expiry - time.monotonic()))
+
+        self.assertEqual(eu.call("POST", "/forks/refused/dismiss", {"dryRun": True}).status, 400)
+        self.command(eu, 2, "dismiss", "--reason", "a mistake", "--yes")
+        items = settle(self.us)
+        self.assertEqual(outcomes([item for item in items if item["eventType"] != "forge"]),
+                         {**self.EXPECTED, "born": "repeated"})
+        self.cluster.wait_converged()
+        gold = {"undone": 100, "saved": 150, "granted": 107, "smith": 90}
+        self.assertEqual({name: self.state("hero/" + name)["gold"] for name in gold}, gold, items)
+        self.assertEqual((self.state(born), self.state("hero/alone")["coins"]), ({"gems": 65}, 7))
+        self.assertEqual(str(eu.call("GET", "/events/hero/granted").json).count("'once': 'reward'"), 1)
+        self.assertEqual([self.state(f"{kind}/{name}")["n"] for kind, name in zip(("hero", "item", "item"), created)],
+                         [1, 2, 3])
 
 
 class Proof(Suspension):
