@@ -131,6 +131,31 @@ int gs_expiry_outcome_find(const struct gs_past *past, struct gs_slice type, str
     return walk.error == GS_EGONE ? 0 : walk.error;
 }
 
+/* An announcement is void if the aggregate is alive and no deletion has followed. This needs no state from before the
+ * announcement, which retention may have removed. */
+static int judge_by_present(struct walk *walk, uint64_t version, bool *ret_is_void) {
+    const struct gs_past *past = walk->cursor.past;
+    struct gs_aggregate *state = NULL;
+    bool is_deleted = false;
+    begin(walk, past, walk->versions.type, walk->versions.id,
+          (struct gs_history_range){.first = version + 1, .last = UINT64_MAX});
+    walk->version = version;
+    while (!is_deleted && step(walk)) {
+        is_deleted = is_deletion(walk->cursor.event);
+    }
+    if (walk->error != 0 || is_deleted) {
+        return walk->error;
+    }
+    struct gs_aggregate_log log = {.reader = past->reader,
+                                   .records = &past->reader->publishing->records,
+                                   .type = walk->versions.type,
+                                   .id = walk->versions.id};
+    const int error = gs_aggregate_log_rebuild(&log, walk->version, &state);
+    *ret_is_void = error == 0 && is_alive(state);
+    gs_aggregate_free(state);
+    return error == GS_EIO || error == GS_ENOMEM ? error : 0;
+}
+
 /* Most announcements are in effect when they arrive, and no write follows them, which needs no rebuild. */
 int gs_expiry_is_void(const struct gs_event_cursor *cursor, bool *ret_is_void) {
     const struct gs_event_change *change = cursor->event->changes;
@@ -152,6 +177,9 @@ int gs_expiry_is_void(const struct gs_event_cursor *cursor, bool *ret_is_void) {
             is_in_doubt = gs_delta_changes_expiry(&walk.cursor.change->delta);
         }
         if (walk.error == 0 && is_in_doubt) {
+            walk.error = judge_by_present(&walk, version, &outcome.is_void);
+        }
+        if (walk.error == 0 && is_in_doubt && !outcome.is_void) {
             walk.error =
                 gs_expiry_outcome_find(cursor->past, walk.versions.type, walk.versions.id, version, false, &outcome);
         }

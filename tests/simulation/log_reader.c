@@ -196,7 +196,9 @@ static int origin_record(struct gs_history_reader *base, const gs_origin *origin
     for (uint32_t i = 0; i < disk->count; i++) {
         const struct sim_record *found = &disk->records[i];
         if (!found->gone && found->head.seq >= seq && gs_origin_equal(&found->head.origin, origin)) {
-            *ret_position = i + 1;
+            if (ret_position != NULL) {
+                *ret_position = i + 1;
+            }
             return record(base, i + 1, ret_record);
         }
     }

@@ -2,6 +2,7 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
+#include "node/model/event_types.h"
 #include "node/model/render/event_changes.h"
 #include "node/service/subscriptions/expiries.h"
 #include "node/service/subscriptions/losses.h"
@@ -159,8 +160,13 @@ static bool is_wanted(const void *context, const struct gs_event_cursor *cursor)
             gs_queue_examines_deletion(queue, cursor));
 }
 
+/* One record can have thousands of silent deletions, and each may have cost a rebuild. */
 static int pass(void *context, const struct gs_event_cursor *cursor) {
-    return gs_reach_pass(&((struct gs_queue *)context)->reach, &cursor->record->head.origin, cursor->event->seq);
+    struct gs_queue *queue = context;
+    const bool is_new = !gs_reach_has(&queue->reach, &cursor->record->head.origin, cursor->event->seq);
+    const int error = gs_reach_pass(&queue->reach, &cursor->record->head.origin, cursor->event->seq);
+    const bool was_examined = is_new && gs_event_type_has(cursor->event->event_type, GS_EVENTS_SILENT);
+    return error == 0 && was_examined && gs_mono_ms() > queue->scan_end_ms ? GS_EBUSY : error;
 }
 
 static int skip_removed(struct gs_queue *queue) {
@@ -178,7 +184,7 @@ static int skip_removed(struct gs_queue *queue) {
 
 static int read_on(struct gs_queue *queue) {
     struct gs_reach *reach = &queue->reach;
-    const uint64_t end_ms = gs_mono_ms() + SCAN_MS;
+    const uint64_t end_ms = queue->scan_end_ms = gs_mono_ms() + SCAN_MS;
     while (reach->position <= queue->indexed && gs_mono_ms() <= end_ms) {
         struct gs_event_scan scan = {.last = reach->position, .wants = is_wanted, .skip = pass, .context = queue};
         int result = read_named(queue, reach->position);

@@ -76,6 +76,7 @@ struct gs_queue {
         bool is_current;  /* its read transaction includes every event that was stored before it began */
         bool has_dropped; /* it has removed a void event */
     } expiries;
+    uint64_t scan_end_ms; /* monotonic; when the current scan must pause */
 
     /* The remaining members are valid during a read transaction (gs_queue_begin_read). */
     struct gs_past past;      /* the context for reading history; past.reader is NULL outside a transaction */

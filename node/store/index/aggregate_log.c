@@ -26,6 +26,13 @@ static struct gs_decoded_record *find_decoded(struct gs_decoded_records *records
 /* Moves `bytes` into a slot. */
 static int decode(struct gs_decoded_records *records, uint64_t position, struct gs_buffer *bytes,
                   struct gs_decoded_record **ret_record) {
+    size_t total = 0;
+    for (int i = 0; i < GS_DECODED_RECORDS; i++) {
+        total += records->slots[i].bytes.length;
+    }
+    if (total > GS_DECODED_TOTAL_MAX) {
+        gs_decoded_records_clear(records);
+    }
     const uint32_t slot =
         bytes->length > GS_DECODED_BYTES_MAX ? GS_DECODED_RECORDS : records->next++ % GS_DECODED_RECORDS;
     struct gs_decoded_record *record = *ret_record = &records->slots[slot];

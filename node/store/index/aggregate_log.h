@@ -1,7 +1,7 @@
 /* Reads one aggregate's events and states through a history reader, also while the index is being written.
  *
  * It exists because the rows of the SQL tables are rendered before their events are indexed. It hides no erased values.
- * All other readers use node/history. */
+ * Readers that show values use node/history. */
 #ifndef GS_NODE_STORE_INDEX_AGGREGATE_LOG_H
 #define GS_NODE_STORE_INDEX_AGGREGATE_LOG_H
 
@@ -15,7 +15,8 @@ struct gs_unindexed {
     const struct gs_unindexed *previous; /* of the same aggregate, or NULL */
 };
 
-enum { GS_DECODED_RECORDS = 16, GS_DECODED_BYTES_MAX = 1024 * 1024 };
+/* A rebuild can read GS_KEEP_SPACING records, and a smaller cache would evict each before the next rebuild needs it. */
+enum { GS_DECODED_RECORDS = 320, GS_DECODED_BYTES_MAX = 1024 * 1024, GS_DECODED_TOTAL_MAX = 8 * 1024 * 1024 };
 
 /* Recently used records, because many aggregates expire in the same batches. Zero-initialize it, and clear it before
  * the reader's transaction ends. Of the records above GS_DECODED_BYTES_MAX, it holds only one. */

@@ -10,7 +10,10 @@
 #include <sodium.h>
 #include <string.h>
 
-enum { SKIPPED_MAX = 64 /* the most events without data that a search for an announcement passes */ };
+enum {
+    SKIPPED_MAX = 64, /* the most events without data that a search for an announcement passes */
+    EARLIER_MAX = 64  /* the most batches that a search for a dependency reads */
+};
 
 struct inquiry {
     const struct gs_published_change *of;
@@ -35,7 +38,61 @@ static bool is_in_copy(const struct gs_aggregate *state) {
            !is_reported(state, &(struct gs_expiry){0});
 }
 
-/* A batch names only the dependencies that have changed, so the result can include events that its writer had. */
+static uint64_t make_key(const struct inquiry *inquiry, uint64_t seq, const struct gs_slice *parts, size_t count) {
+    uint64_t keys[2] = {seq, inquiry->log.reader->generation};
+    uint64_t key = 0;
+    for (size_t i = 0; i < count; i++) {
+        crypto_shorthash((uint8_t *)&key, parts[i].bytes, parts[i].length, (const uint8_t *)keys);
+        keys[0] = key;
+    }
+    return key;
+}
+
+static uint64_t find_dependency(const struct gs_batch_head *head, const gs_origin *origin) {
+    for (uint32_t i = 0; i < head->dep_count; i++) {
+        struct gs_head dep;
+        gs_batch_dep(head, i, &dep);
+        if (gs_origin_equal(&dep.origin, origin)) {
+            return dep.seq;
+        }
+    }
+    return 0;
+}
+
+/* A batch names only the dependencies that have changed, so this looks back through its writer's batches. It returns
+ * false if it cannot show that the writer had the event. A failed read then only costs a rebuild. */
+static bool had_seen(const struct inquiry *inquiry, const struct gs_batch_head *head, const struct gs_head *event) {
+    struct gs_history_reader *reader = inquiry->log.reader;
+    const struct gs_slice pair[] = {{head->origin.bytes, GS_ORIGIN_SIZE}, {event->origin.bytes, GS_ORIGIN_SIZE}};
+    const uint64_t key = make_key(inquiry, 0, pair, 2);
+    struct gs_publishing_view *view = &reader->publishing->views[key % GS_PUBLISHING_VIEWS];
+    if (view->key != key || view->seq > head->first_seq) {
+        *view = (struct gs_publishing_view){.key = key};
+    }
+    uint64_t seen = find_dependency(head, &event->origin);
+    if (seen == 0 && view->seen >= event->seq) {
+        return true;
+    }
+    struct gs_buffer bytes = {0};
+    struct gs_batch_head earlier = *head;
+    for (int i = 0; seen == 0 && i < EARLIER_MAX && earlier.first_seq > 1 && earlier.first_seq > view->seq; i++) {
+        struct gs_record record;
+        const uint64_t seq = earlier.first_seq - 1;
+        bytes.length = 0;
+        if (reader->methods->origin_record(reader, &head->origin, seq, &bytes, NULL) != 0 ||
+            gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &record) != 0 ||
+            gs_batch_read_head(record.batch.bytes, record.batch.length, &earlier) != 0 || earlier.first_seq > seq) {
+            break;
+        }
+        seen = find_dependency(&earlier, &event->origin);
+    }
+    gs_buffer_close(&bytes);
+    view->seq = head->first_seq;
+    view->seen = seen > 0 ? seen : view->seen;
+    return view->seen >= event->seq;
+}
+
+/* The result can include events that the batch's writer had. */
 static int find_unseen(struct inquiry *inquiry, const struct gs_batch_head *head) {
     const struct gs_published_change *of = inquiry->of;
     const struct gs_version_vector *all = of->vector;
@@ -48,13 +105,9 @@ static int find_unseen(struct inquiry *inquiry, const struct gs_batch_head *head
         } else {
             error = of->reader->methods->origin(of->reader, all->pairs[i].origin, &last.origin);
         }
-        bool is_seen = gs_origin_equal(&last.origin, &head->origin);
-        for (uint32_t j = 0; j < head->dep_count && !is_seen; j++) {
-            struct gs_head dep;
-            gs_batch_dep(head, j, &dep);
-            is_seen = gs_origin_equal(&dep.origin, &last.origin) && dep.seq >= last.seq;
-        }
-        error = error != 0 || is_seen ? error : gs_vector_set(&inquiry->unseen, &last);
+        const bool is_seen =
+            error != 0 || gs_origin_equal(&last.origin, &head->origin) || had_seen(inquiry, head, &last);
+        error = is_seen ? error : gs_vector_set(&inquiry->unseen, &last);
     }
     return error;
 }
@@ -63,11 +116,7 @@ static struct gs_publishing_fact *find_fact(const struct inquiry *inquiry, const
                                             uint64_t *ret_key) {
     const struct gs_aggregate_log *log = &inquiry->log;
     const struct gs_slice parts[] = {{last->origin.bytes, GS_ORIGIN_SIZE}, log->type, log->id};
-    uint64_t keys[2] = {last->seq, log->reader->generation};
-    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
-        crypto_shorthash((uint8_t *)ret_key, parts[i].bytes, parts[i].length, (const uint8_t *)keys);
-        keys[0] = *ret_key;
-    }
+    *ret_key = make_key(inquiry, last->seq, parts, 3);
     return &log->reader->publishing->facts[*ret_key % GS_PUBLISHING_FACTS];
 }
 
@@ -132,8 +181,8 @@ static int correct_silent_deletion(struct inquiry *inquiry) {
     return error;
 }
 
-/* Returns 1 if the event may lift an announcement of that origin. No region accepts a write while its announcement is
- * in effect. */
+/* Returns 1 if the event may lift an announcement of that origin. No region accepts a write with an effect while its
+ * announcement is in effect. */
 static int may_lift(struct inquiry *inquiry, const struct gs_head *last) {
     uint64_t key = 0;
     const struct gs_publishing_fact *fact = find_fact(inquiry, last, &key);
@@ -141,7 +190,8 @@ static int may_lift(struct inquiry *inquiry, const struct gs_head *last) {
         return 0;
     }
     const int error = gs_aggregate_log_find(&inquiry->log, &last->origin, last->seq);
-    if (error == 0 && gs_event_type_has(inquiry->log.event->event_type, GS_EVENTS_PLAY)) {
+    if (error == 0 && inquiry->log.delta->count > 0 &&
+        gs_event_type_has(inquiry->log.event->event_type, GS_EVENTS_PLAY)) {
         remember(inquiry, last, 0, UINT64_MAX);
         return 0;
     }

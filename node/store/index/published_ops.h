@@ -14,7 +14,7 @@
 
 #include <globalstate/merges.h>
 
-enum { GS_PUBLISHED_STATE_BYTES_MAX = 4 * 1024 * 1024, GS_PUBLISHING_FACTS = 32768 };
+enum { GS_PUBLISHED_STATE_BYTES_MAX = 4 * 1024 * 1024, GS_PUBLISHING_FACTS = 32768, GS_PUBLISHING_VIEWS = 256 };
 
 /* Lets a reader publish most events without reading others. Zero-initialize it. */
 struct gs_publishing_cache {
@@ -25,6 +25,10 @@ struct gs_publishing_cache {
         uint64_t key, version;
         gs_hlc clock;
     } facts[GS_PUBLISHING_FACTS];
+    /* A view is about two origins: at its event `seq`, the first had applied at least `seen` events of the second. */
+    struct gs_publishing_view {
+        uint64_t key, seq, seen;
+    } views[GS_PUBLISHING_VIEWS];
 };
 
 /* One change of an event, and its place in the log. Everything is borrowed. */

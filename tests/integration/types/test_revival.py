@@ -300,6 +300,16 @@ class TwoRegions(unittest.TestCase):
         self.assertEqual(self.take(self.us, "late"), [])
         self.assertEqual(replay(feed_of(self.eu, name)), {"host": "bob"})
 
+    def test_an_event_without_an_effect_hides_no_revival(self):
+        name = "match/left"
+        self.create_and_cut(name)
+        expire(self.eu, name)
+        succeed(self.eu.call("POST", "/events", {"aggregateType": "match", "aggregateId": "left", "eventType": "left"}))
+        renew(self.us, name)
+        self.heal()
+        assert_replicated(name, RENEWED, *self.cluster)
+        self.assert_published(name, ["gs.expired"], RENEWED)
+
     def test_a_rollback_revives(self):
         name = "match/undone"
         self.create_and_cut(name)
