@@ -5,6 +5,7 @@
 #include "node/model/render/event_changes.h"
 #include "tests/simulation/log_reader.h"
 
+#include <globalstate/attempts.h>
 #include <globalstate/expiry.h>
 #include <globalstate/json.h>
 
@@ -155,6 +156,20 @@ static void apply_event(struct observer *observer, bool is_clients) {
     gs_buffer_close(&value);
 }
 
+/* A `max` or `min` that its writer's value has beaten is published only as an attempt, with or without expiry. It takes
+ * effect if that value is removed concurrently, so the copy reads that field again. */
+static void adopt_runners_up(struct observer *observer, const struct gs_delta *delta) {
+    for (const struct gs_change *change = delta->changes; change < delta->changes + delta->count; change++) {
+        for (int i = 0; i < NAMES && gs_change_is_runner_up(change, delta); i++) {
+            if (gs_slice_is(change->path.names[0], names[i]) && !is_reported(observer->state)) {
+                const struct copy state = read_state(observer->state);
+                observer->copy.has[i] = state.has[i];
+                observer->copy.values[i] = state.values[i];
+            }
+        }
+    }
+}
+
 static void check_copy(struct observer *observer) {
     const struct copy *copy = &observer->copy;
     const struct copy state = read_state(observer->state);
@@ -255,6 +270,7 @@ static void observe_change(struct observer *observer, const struct gs_event *eve
     if (entry.version > observer->first) {
         seek(observer, &entry);
         apply_event(observer, is_clients);
+        adopt_runners_up(observer, delta);
         check_copy(observer);
     } else {
         observer->copy = is_reported(observer->state) ? (struct copy){0} : read_state(observer->state);

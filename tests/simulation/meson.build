@@ -185,6 +185,7 @@ test_expiry_law = executable(
 )
 test('simulation-expiry-law', test_expiry_law, args: ['--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 600)
 test('simulation-reuse-before-a-paused-merge', test_expiry_law, args: ['--first', '1200562', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-deletion-before-its-announcement', test_expiry_law, args: ['--first', '9101239', '--seeds', '1'], suite: 'simulation', timeout: 60)
 test('simulation-only-rights-at-the-rewind-point', test_expiry_law, args: ['--first', '1202811', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 test('simulation-failure-scenes', executable(

@@ -227,7 +227,7 @@ static int find_correction(struct inquiry *inquiry) {
     const struct gs_published_change *of = inquiry->of;
     const struct gs_delta *delta = &of->change->delta;
     if (gs_event_type_has(of->event->event_type, GS_EVENTS_SILENT)) {
-        return deletes_all(delta) && of->vector->count > 1 ? correct_silent_deletion(inquiry) : 0;
+        return deletes_all(delta) ? correct_silent_deletion(inquiry) : 0;
     }
     if (gs_slice_is(of->event->event_type, GS_EXPIRED_EVENT_TYPE)) {
         const bool announces = gs_event_announces_expiry(of->event);
