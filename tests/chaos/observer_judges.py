@@ -154,14 +154,19 @@ def final_states_readable(facts: Facts) -> Verdict:
 def copies_equal(facts: Facts) -> Verdict:
     """The operations that the feed, a worker and SQL publish add up to the region's states.
 
-    The worker `lots` has no storedIn, so it also receives first attempts that a suspension undoes."""
+    The worker `lots` has no storedIn, so it also receives what a suspension of its region undoes (docs/anomalies.md):
+    first attempts, and announcements that the return moves behind a renewal."""
     verdict = Verdict()
     retried = {call.arguments["aggregate"] for call in facts.writes.values() if len(call.result["attempts"]) > 1}
     for region, states in facts.finals.items():
+        void = {event["eventId"] for event in received(of(facts, "feed", region))
+                if event["eventType"] == "gs.expired" and not event["ops"]}
+        undone = {aggregate_of(event) for event in received(of(facts, "lots", region))
+                  if event["eventId"] in void and event["ops"]}
         for source in ("feed", "all", "lots", "sql"):
             copy = copy_of(received(of(facts, source, region)))
             for name in sorted({*states, *copy}):
-                if source == "lots" and (name in retried or name.startswith(PAYING)):
+                if source == "lots" and (name in retried or name in undone or name.startswith(PAYING)):
                     continue
                 verdict.check(copy[name] == states.get(name),
                               f"the copy from {source} in {region} has {name} as {copy[name]}, not {states.get(name)}")
