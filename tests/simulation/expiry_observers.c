@@ -258,6 +258,10 @@ static void observe_change(struct observer *observer, const struct gs_event *eve
     observer->past.reader->generation += observer->world->plan.seed % 4 == 3; /* as if the cache had lost its facts */
     assert_int_equal(gs_aggregate_apply(observer->state, delta), 0);
     observer->is_gold_inexact |= gs_slice_is(event->event_type, GS_EXPIRY_REPLACED_EVENT_TYPE);
+    for (uint32_t i = 0; i < delta->count; i++) { /* a plain counter conflicts with a concurrent bounded one */
+        const struct gs_change *change = &delta->changes[i];
+        observer->is_gold_inexact |= change->kind == GS_OP_INCREMENT && gs_slice_is(change->path.names[0], names[GOLD]);
+    }
     observer->is_deleted |= expires && !gs_event_announces_expiry(event);
     observer->is_reported |= gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE);
     if (is_clients && !observer->is_deleted) {
