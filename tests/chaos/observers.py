@@ -72,12 +72,12 @@ class Observers:
             del self.not_final[lot]
 
     def follow_feed(self) -> None:
-        """Starts again with an empty copy if its cursor covers a lost write."""
+        """Starts again with an empty copy if its cursor covers events that were undone."""
         cursor = ""
         while True:
             start, is_last = now(), self.is_over.is_set()
             status, page = attempt(self.node, "GET", f"/events?limit=1000&since={cursor}")
-            if status == 410:
+            if status == 410 or page.get("undone"):
                 self.record("feed", "reset", start)
                 cursor = ""
             elif status == 200:

@@ -67,6 +67,9 @@ static int write_page(struct gs_feed_follow *follow, struct gs_buffer *out, stru
     gs_feed_follow_write_cursor(follow, &cursor);
     gs_json_slice(out, "next", gs_slice_make(cursor.bytes, cursor.length));
     gs_json_bool(out, "more", follow->feed.place.position <= follow->last);
+    if (follow->has_undone) {
+        gs_json_bool(out, "undone", true);
+    }
     gs_json_end_object(out);
     error = error == 0 ? cursor.failed : error;
     gs_buffer_close(&cursor);

@@ -94,6 +94,11 @@ Feed:
     cursors: {type: array, items: {type: string}, description: "The cursor after each event. Present only if the request has `Prefer: cursors`."}
     next: {type: string, description: "The `since` value for the next request, which can be sent immediately or at any later time."}
     more: {type: boolean, description: "True if more events are already available."}
+    undone:
+      type: boolean
+      description: >-
+        Present and true if `since` may cover events that a suspension or a fork has removed, such as a timer's run or a
+        retried write. They can come again under other ids, so a copy of the states must be built anew.
 FeedEvent:
   oneOf:
     - {$ref: "#/components/schemas/PastEvent"}

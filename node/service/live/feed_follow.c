@@ -99,7 +99,7 @@ static int find_place(struct gs_feed_follow *follow, const struct gs_base *base,
         }
         return 0;
     }
-    (void)gs_cursor_rewind(follow->since, &follow->log, follow->look.past.reader);
+    follow->has_undone = gs_cursor_rewind(follow->since, &follow->log, follow->look.past.reader);
     int error = gs_cursor_check(follow->since, follow->look.past.reader);
     if (error == GS_EGONE) {
         return gs_problem_set(&fault->problem, error, follow->parameter, "is from another history of a forked region");

@@ -19,6 +19,7 @@ struct gs_feed_follow {
     struct gs_causal_token *cut;    /* the events before the feed's position; valid if `knows_cut` is true */
     struct gs_causal_token *stored; /* the events that the node had stored before this read */
     bool at_end;                    /* the follower begins after the last event */
+    bool has_undone;                /* the cursor covers events that the log no longer has */
     bool knows_cut, placed;
     uint64_t generation; /* gs_history_generation before the position was found */
     uint64_t last;       /* the position of the last log record that the current read can see */

@@ -458,6 +458,19 @@ class Return(ReturnCase):
         self.assert_listed([])
         self.assertIn(meanwhile, str(succeed(self.ap.call("GET", "/events?since=" + cursor)).json))
 
+    def test_the_feed_reports_that_a_retry_repeats_an_event(self) -> None:
+        self.start()
+        self.network.isolate(self.ap.region)
+        before = read(self.ap, "/events?since=now")["next"]
+        post(self.ap, event("stats/retried", N), "retried")
+        after = read(self.ap, "/events?since=now")["next"]
+        self.suspend()
+        post(self.eu, event("stats/retried", N), "retried")
+        self.reconnect()
+        pages = [read(self.ap, "/events?type=stats&actor=tester&since=" + cursor) for cursor in (before, after)]
+        self.assertEqual([(len(page["events"]), page.get("undone")) for page in pages], [(1, None), (1, True)])
+        self.assertNotIn("undone", read(self.ap, "/events?since=" + pages[1]["next"]))
+
     def test_timers_erasures_and_readers(self) -> None:
         self.start()
         for name, source in (("tick", TICK), ("schedule", SCHEDULE)):

@@ -121,7 +121,7 @@ export type EventsRollbackResult = { eventId?: string; canceled: Count; conseque
     aggregates: Array<{ aggregateType: Name; aggregateId: Name; keptSeasons?: Free[]; uncertain?: Free[];
     timers?: TimerChanges; obstacle?: RollbackObstacle; differences?: RollbackDifference[]; differencesOmitted?: Count;
     counters?: Array<{ path: Pointer; before: Int; after: Int }> }> };
-export type Feed = { events: FeedEvent[]; cursors?: string[]; next: string; more: boolean };
+export type Feed = { events: FeedEvent[]; cursors?: string[]; next: string; more: boolean; undone?: boolean };
 export type FeedEvent = PastEvent | PastEventOverSeveral;
 export type FieldType = "map" | "list" | "set" | "set_rw" | "bounded_counter" | "counter" | "leaderboard" | "max"
     | "min" | "flag_ew" | "flag_dw" | "hyperloglog" | "mvregister" | "register" | "log";
