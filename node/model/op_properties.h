@@ -22,6 +22,8 @@ enum gs_op_property {
     GS_OPS_LEAVES_VALUE = 1 << 15, /* The field exists after the change, whatever was concurrent with it. */
     /* A Lua function that issues the operation passes no value that a later write could discard. */
     GS_OPS_WRITES_NO_VALUE = 1 << 16,
+    /* The operation replaces the flag or season that its writer has seen, and wins against concurrent ones. */
+    GS_OPS_SUPERSEDES = 1 << 17,
 
     /* Properties that describe an operation's effect on the rights of a bounded counter. */
     GS_OPS_CHANGES_SHARE = 1 << 5, /* The operation adds `by` to a bounded counter and to the writer's rights. */

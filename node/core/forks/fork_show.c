@@ -300,8 +300,7 @@ static int plan_repeat(struct gs_core *core, struct gs_command *command) {
     if (index < import->item_count) {
         return gs_repeat_plan(core, (uint32_t)index, &command->arena, &command->result.forks.repeat);
     }
-    import->copies.offer_mono_ms = 0; /* the operator has finished */
-    return 0;
+    return gs_lost_copies_save(core); /* the operator has finished */
 }
 
 static bool is_shown(const struct gs_core *core, const struct gs_origin_state *origin) {

@@ -212,8 +212,27 @@ static int review_note(struct gs_core *core, const struct gs_import_item *first,
     }
     error = error == 0 && has_changed ? save_dismissals(core) : error;
     error = error == 0 && note->is_unsaved ? gs_import_save_note(core, first->note) : error;
-    const bool tells = done > 0 && is_offered(note) && gs_forms_may_write(core, GS_FORM_SETTLED_WRITES);
+    const bool tells =
+        update != NULL && done > 0 && is_offered(note) && gs_forms_may_write(core, GS_FORM_SETTLED_WRITES);
     return error == 0 && tells ? tell_settled(core, first, end, update) : error;
+}
+
+/* Without `update`, this tells no peer. */
+static int review_notes(struct gs_core *core, struct gs_update *update) {
+    const struct gs_import *import = core->import;
+    int error = 0;
+    for (uint32_t first = 0, end = 0; error == 0 && first < import->item_count; first = end) {
+        while (end < import->item_count && import->items[end].note == import->items[first].note) {
+            end++;
+        }
+        error = review_note(core, import->items + first, import->items + end, update);
+    }
+    return error;
+}
+
+int gs_lost_copies_save(struct gs_core *core) {
+    core->import->copies.offer_mono_ms = 0;
+    return review_notes(core, NULL);
 }
 
 void gs_lost_copies_settle(struct gs_core *core, const struct gs_lost_place *place) {
@@ -230,12 +249,7 @@ int gs_lost_copies_tick(struct gs_core *core, struct gs_update *update) {
         return 0;
     }
     int error = apply_dismissals(core);
-    for (uint32_t first = 0, end = 0; error == 0 && first < import->item_count; first = end) {
-        while (end < import->item_count && import->items[end].note == import->items[first].note) {
-            end++;
-        }
-        error = review_note(core, import->items + first, import->items + end, update);
-    }
+    error = error != 0 ? error : review_notes(core, update);
     import->copies.offer_mono_ms = core->mono_ms + OFFER_MS;
     for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
         error = offer(import, core->peers.list[i].id, update);
@@ -335,7 +349,8 @@ static int take_part(struct gs_core *core, gs_peer peer, struct gs_reader *reade
     return error != 0 ? error : apply_dismissals(core);
 }
 
-static int take_settled(struct gs_import *import, struct gs_reader *reader) {
+static int take_settled(struct gs_core *core, struct gs_reader *reader) {
+    struct gs_import *import = core->import;
     uint8_t id[GS_LIST_ID_SIZE];
     gs_read_bin_exact(reader, id, sizeof id);
     const uint64_t count = gs_read_u32(reader, UINT32_MAX);
@@ -349,7 +364,7 @@ static int take_settled(struct gs_import *import, struct gs_reader *reader) {
             gs_import_settle(import, item);
         }
     }
-    return 0;
+    return fits && note->is_unsaved ? review_notes(core, NULL) : 0;
 }
 
 int gs_lost_copies_receive(struct gs_core *core, gs_peer peer, struct gs_slice body, struct gs_update *update) {
@@ -362,7 +377,7 @@ int gs_lost_copies_receive(struct gs_core *core, gs_peer peer, struct gs_slice b
            : kind == OFFER   ? take_offer(core, peer, &reader, update)
            : kind == REQUEST ? take_request(core, peer, &reader, update)
            : kind == PART    ? take_part(core, peer, &reader, update)
-           : kind == SETTLED ? take_settled(core->import, &reader)
+           : kind == SETTLED ? take_settled(core, &reader)
                              : 0;
 }
 

@@ -25,6 +25,8 @@ int gs_lost_copies_receive(struct gs_core *core, gs_peer peer, struct gs_slice b
 int gs_lost_copies_dismiss(struct gs_core *core, struct gs_slice origin, uint64_t last_seq);
 /* Settles the event, if it is still listed at that place. The next offer stores and spreads that. */
 void gs_lost_copies_settle(struct gs_core *core, const struct gs_lost_place *place);
+/* Saves and offers the settled events now, instead of within a few seconds. Returns 0 or GS_ENOMEM. */
+int gs_lost_copies_save(struct gs_core *core);
 void gs_lost_copies_close(struct gs_core *core);
 
 #endif

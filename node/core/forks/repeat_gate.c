@@ -69,8 +69,8 @@ static int is_later(void *context, const gs_origin *origin, gs_point at) {
 
 /* True if the change replaces or removes a value for which `visit` is true. */
 static bool replaces(const struct gs_change *change, gs_delta_visit_fn visit, void *context) {
-    const bool may = change->kind == GS_OP_ENABLE || change->kind == GS_OP_DISABLE_DW || change->kind == GS_OP_RESET ||
-                     gs_op_has(change->kind, GS_OPS_OVERWRITES | GS_OPS_REVOKES | GS_OPS_NAMES_ELEMENT);
+    const bool may =
+        gs_op_has(change->kind, GS_OPS_OVERWRITES | GS_OPS_REVOKES | GS_OPS_NAMES_ELEMENT | GS_OPS_SUPERSEDES);
     return may && change->kind != GS_OP_MAKE_MAP &&
            gs_delta_visit_claims(&(struct gs_delta){.count = 1, .changes = change}, visit, context) != 0;
 }

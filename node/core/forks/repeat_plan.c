@@ -1,4 +1,4 @@
-/* Turns a listed event into a write, and finds the doubts that need no trial of it. */
+/* Turns a listed event into a write, and finds the doubts that need no dry run of it. */
 #include "node/core/closing/lease.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/private.h"

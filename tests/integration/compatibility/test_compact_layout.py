@@ -53,6 +53,7 @@ class ReleasedData(Case):
         for release in RELEASES:
             with self.subTest(release), Released(PROGRAM, self.server, release.commit, start=False) as cluster:
                 before, events = self.contents(("audit_log", "cache_metadata")), self.events()
+                events = test_released.corrected(events, "event_type")  # the conversion renders the rows again
                 self.convert(cluster[US])
                 self.assertEqual(self.contents(before), before)
                 # Since release 0.4, the row of an insertion also has the ids of its elements.

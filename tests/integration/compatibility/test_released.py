@@ -40,9 +40,9 @@ def differences(wanted, got, at=""):
         yield f"{at} was {str(wanted)[:200]}, is {str(got)[:200]}"
 
 
-def corrected(feed):
+def corrected(events, type_member="eventType"):
     """Release 0.7 published the announcement of a confirmed expiry as a deletion, which a renewal could contradict."""
-    return [{**event, "ops": []} if event["eventType"] == "gs.expiry.announced" else event for event in feed]
+    return [{**event, "ops": []} if event[type_member] == "gs.expiry.announced" else event for event in events]
 
 
 class ReleasedData(unittest.TestCase):

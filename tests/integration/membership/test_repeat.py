@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Optional
 
 from support.builders import Json, assign, event, increment, op
-from support.cluster import Cluster, Node, assert_replicated
+from support.cluster import Cluster, Node
 from support.forwarder import Network
 from support.http_client import token
 from support.players import player, put_schema, succeed

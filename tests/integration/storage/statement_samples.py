@@ -147,6 +147,7 @@ EXEMPT = {
     "SELECT CASE WHEN EXISTS (SELECT FROM pg_stat_progress_create_index": "It names the command that builds an index.",
     "DO $$ BEGIN IF to_regclass('event_store_": "It creates an empty partition.",
     "SELECT DISTINCT relation::oid": "It reads only the catalog.",
+    "SELECT c.relname, replace(root.relname": "It reads only the catalog.",
     "SELECT renew_samples(": "ANALYZE reads at most a fixed number of pages, and only for a studio's own objects.",
     "WITH relations AS (SELECT oid": "It reads only the catalog.",
     "VACUUM (SKIP_LOCKED) delta_log": "These tables are short queues in the compact layout.",
