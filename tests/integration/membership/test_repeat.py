@@ -272,7 +272,7 @@ class LaterChanges(Suspension):
                  'by = -10}}) return ids end'}
     EXPECTED = {"undone": "unconfirmed rejected", "saved": "unconfirmed", "alone": "repeated", "granted": "repeated",
                 "gone": "unconfirmed", "stamped": "unconfirmed", "timed": "unconfirmed", "ends": "unconfirmed",
-                "left": "unconfirmed", "right": "unconfirmed"}
+                "left": "unconfirmed", "right": "unconfirmed", "numbered": "unconfirmed"}
 
     def test_a_repetition_respects_what_happened_later(self) -> None:
         self.start()
@@ -291,6 +291,7 @@ class LaterChanges(Suspension):
         write(ap, born, increment("/gems", -30), key="born")
         for action, name in (("rename", "gone"), ("stamp", "stamped"), ("plan", "timed")):
             call(ap, action, name, "1", name="lost")
+        call(ap, "rename", "numbered", "1", name=5)
         write(ap, "hero/ends", op("expire", inSeconds=2), key="ends")
         expiry = time.monotonic() + 2
         swap = [event("hero/" + name, assign("/name", "swapped")) for name in ("left", "right")]
@@ -303,8 +304,9 @@ class LaterChanges(Suspension):
         succeed(eu.call_linked("DELETE", "/state/hero/gone"))
         for action, name in (("stamp", "stamped"), ("plan", "timed")):
             call(eu, action, name, "2", name="later")
-        write(eu, "hero/left", assign("/name", "later"))
-        self.bring_back(13)
+        for name in ("left", "numbered"):
+            write(eu, "hero/" + name, assign("/name", "later"))
+        self.bring_back(14)
         time.sleep(max(0, expiry - time.monotonic()))
 
         self.assertEqual(eu.call("POST", "/forks/refused/dismiss", {"dryRun": True}).status, 400)
