@@ -3,6 +3,7 @@
 from outcomes import Difference, Skip, expect
 from schemas import Schema
 from session import Session, Step, seconds
+from state import Entry
 from world import KEYS, REGIONS, Event, Groups, World
 
 # The event types of the announcement and of the deletion, by whether the schema has "expiry":"confirmed".
@@ -23,28 +24,41 @@ def late_writes(world: World, key: str, events: list[Event], groups: Groups) -> 
     return [own[-1] for own in writes if own]
 
 
-def reconcile(world: World, separated: list[Event], groups: Groups) -> None:
+def reconcile(session: Session, separated: list[Event], groups: Groups) -> None:
     """Afterward, an aggregate expires anew if its winning time has passed, now with the writes of all groups."""
+    world = session.world
     for key in KEYS:
         events = list(world.history(key, separated))
         expiries = frozenset(event for event in events if event.kind == "expiry")
         if not expiries or world.schema(key).ttl:
             continue
-        removals = []
+        removals: list[Entry] = []
+        of_successors: list[Entry] = []
         for last in late_writes(world, key, events, groups):
             state = world.state_of(key, last.saw | {last})
             is_successor = state.has_data and any(
                 event.kind == "delete" and event in last.saw and not world.state_of(key, event.saw | {event}).has_data
                 for event in events)
-            if is_successor:
-                continue
             editor = world.editor(state, Schema(), REGIONS[0])
             editor.remove_all()
-            removals += editor.made
+            (of_successors if is_successor else removals).extend(editor.made)
         world.tick()
         meeting = world.draft("expiry", REGIONS[0], {key: removals})
         meeting.withdraws = expiries.difference(reuses(key, events))
         world.add(meeting)
+        if of_successors and world.owns(key):
+            choose_for_successor(session, key, of_successors)
+
+
+def choose_for_successor(session: Session, key: str, removals: list[Entry]) -> None:
+    """An aggregate that another group has created anew either merges with the reused one or is deleted too
+    (docs/anomalies.md, "Expiry"). A region deletes it in the step that brings the other group's events."""
+    world = session.world
+    world.tick()
+    deletion = world.draft("expiry", REGIONS[0], {key: removals})
+    deleted = world.schema(key).shown(world.state_of(key, deletion.saw | {deletion}).document)
+    if any((session.fetch(key, region) or {}).get("state") == deleted for region in REGIONS):
+        world.add(deletion)
 
 
 def expired(session: Session, step: Step) -> None:

@@ -160,7 +160,8 @@ class Scenario:
                 self.undetermined = EXPIRED_DURING_STEP
             separated, groups = self.world.since_separation(), self.world.groups
             self.world.regroup(self.regions.groups)
-            expiries.reconcile(self.world, separated, groups)
+            if self.is_running:
+                expiries.reconcile(self.session, separated, groups)
             self.restarted |= self.existing([stopped] if stopped else [])
             self.attempt(lambda: verdicts.merge(self.session, separated, groups))
 
