@@ -196,12 +196,21 @@ class Postgres:
 
     @contextlib.contextmanager
     def transaction(self, sql, database="postgres"):
-        """Keeps a transaction open that has run `sql`, which must return no rows. Yields the session's process id."""
+        """Keeps a transaction open that has run `sql`, which must return no rows. Yields the session's process id.
+
+        Taking several locks can deadlock with a writer of the node. If this session is the victim, it tries again."""
         command = [os.path.join(self.bin, "psql"), "-XqAt", "-v", "ON_ERROR_STOP=1", self.url(database, socket=True)]
-        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env={}) as psql:
-            print(f"BEGIN; SET search_path = global_state; {sql}; SELECT pg_backend_pid();",
-                  file=psql.stdin, flush=True)
-            yield int(psql.stdout.readline())
+        while True:
+            with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                                  text=True, env={}) as psql:
+                print(f"BEGIN; SET search_path = global_state; {sql}; SELECT pg_backend_pid();",
+                      file=psql.stdin, flush=True)
+                if pid := psql.stdout.readline():
+                    yield int(pid)
+                    return
+                error = psql.stderr.read()
+            if "deadlock detected" not in error:
+                raise RuntimeError(error)
 
     def dump_locks(self, database="postgres"):
         """A `transaction` with the locks that pg_dump takes."""
