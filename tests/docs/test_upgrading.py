@@ -1,5 +1,5 @@
-"""The upgrade pages cannot excuse a break: each change since release 0.5 has one of the four kinds, except for the
-breaks that 0.6 and 0.7 were released with. Changes that require nothing are in the changelog, which may list no break.
+"""The changelog cannot excuse a break: each change since release 0.5 has one of the four kinds, except for the breaks
+that 0.6 and 0.7 were released with. Each release has one list, sorted by reader and kind.
 """
 import re
 import unittest
@@ -9,11 +9,12 @@ from support.releases import RELEASES, ROOT, VERSION
 PAGE = (ROOT / "docs/upgrading.md").read_text(encoding="utf-8")
 CHANGELOG = (ROOT / "CHANGELOG.md").read_text(encoding="utf-8")
 KINDS = ["Corrected result", "Addition", "Explicit choice", "Strict finding"]
+ORDER = ["Break", *KINDS]
 # A phrase of each row that 0.7 broke for programs of 0.6.
 BREAKS_FROM_0_6 = ["`gs.expiry.deleted`", "reused an expired id", "rollback had removed a bounded counter",
                    "`FOR ALL TABLES`", "`uncertain:`"]
 RELEASED_BREAKS = {"0.5": 10, "0.6": len(BREAKS_FROM_0_6)}
-COLUMNS = ["Was", "Is", "What to do"]
+COLUMNS = ["Kind", "Change", "What to do"]
 READERS = ("Clients", "Backends", "Support tools", "Operators")
 
 
@@ -28,64 +29,66 @@ def rows(text):
             if line.startswith("|") and not line.startswith("|---")]
 
 
-def faults(section, number, needs_kinds, breaks=0, columns=COLUMNS):
+def faults(section, number, breaks=0):
+    """What is wrong with the changes for programs of the release `number`."""
     if sum(row[0] == "Break" for row in rows(section)) != breaks:
         yield f"exactly {breaks} rows must be breaks"
-    columns = ["Kind", *columns] if needs_kinds else columns
+    if not rows(section):
+        yield "the release has no table"
     for heading, text in parts(section, "###").items():
         table = rows(text)
-        if table and (heading not in (f"{reader} of {number}" for reader in READERS) or table[0] != columns):
-            yield f"the table under '{heading}' needs a reader's heading and the columns {columns}"
-        if needs_kinds and heading and any(line and not line.startswith("|") for line in text.splitlines()):
+        if table and (heading not in (f"{reader} of {number}" for reader in READERS) or table[0] != COLUMNS):
+            yield f"the table under '{heading}' needs a reader's heading and the columns {COLUMNS}"
+        if heading and any(line and not line.startswith("|") for line in text.splitlines()):
             yield f"'{heading}' describes a change outside its table"
-        if needs_kinds and re.search(r"^(-|\d+\.) ", text, re.M):
+        if re.search(r"^(-|\d+\.) ", text, re.M):
             yield f"a list under '{heading}' has no kinds"
         for row in table[1:]:
-            if row[-1] == "Nothing":
-                yield f"{row} belongs in the changelog"
-            if len(row) != len(columns) or not all(row) or (needs_kinds and row[0] not in [*KINDS, "Break"]):
+            if len(row) != len(COLUMNS) or not row[1] or row[0] not in ORDER:
                 yield f"{row} lacks a cell or one of the kinds {KINDS}"
+            elif row[2] == "Nothing" or (row[0] == "Break" and not row[2]):
+                yield f"{row} needs an action, or an empty last cell if it is no break"
+        kinds = [row[0] for row in table[1:] if row[0] in ORDER]
+        if kinds != sorted(kinds, key=ORDER.index):
+            yield f"the rows under '{heading}' are not in the order {ORDER}"
 
 
 class Upgrading(unittest.TestCase):
-    sections = parts(PAGE, "##")
+    releases = parts(CHANGELOG, "##")
+    # Maps a version to the section of its successor.
+    changes_from = dict(zip(list(releases)[2:], list(releases.values())[1:]))
 
     def test_the_promise_states_the_kinds(self):
-        self.assertEqual([row[0] for row in rows(self.sections["What stays compatible"])[1:]], KINDS)
+        self.assertEqual([row[0] for row in rows(parts(PAGE, "##")["What stays compatible"])[1:]], KINDS)
 
     def test_each_release_has_its_rows(self):
         for release in (each for each in RELEASES if each.version != VERSION):
             number = release.version.rsplit(".", 1)[0]
-            section = self.sections.get("Upgrading from " + number, "")
-            page = ROOT / f"docs/upgrading-from-{number}.md"
-            if page.exists():
-                self.assertIn(f"]({page.name})", PAGE)
-                section += page.read_text(encoding="utf-8").replace("\n## ", "\n### ")
-            self.assertTrue(section, number)
-            breaks = RELEASED_BREAKS.get(number, 0)
-            self.assertEqual(list(faults(section, number, release.is_at_least("0.5.0"), breaks)), [])
+            section = self.changes_from[release.version]
+            if release.is_at_least("0.5.0"):
+                self.assertEqual(list(faults(section, number, RELEASED_BREAKS.get(number, 0))), [])
+            else:
+                self.assertIn("\n- ", section, number)
+                self.assertEqual(rows(section), [])
 
     def test_the_breaks_from_0_6_are_the_released_ones(self):
-        breaks = [" ".join(row[1:3]) for row in rows(self.sections["Upgrading from 0.6"]) if row[0] == "Break"]
+        breaks = [row[1] for row in rows(self.changes_from["0.6.0"]) if row[0] == "Break"]
         self.assertEqual([[phrase for phrase in BREAKS_FROM_0_6 if phrase in row] for row in breaks],
                          [[phrase] for phrase in BREAKS_FROM_0_6])
 
-    def test_the_changelog_has_kinds_and_no_breaks(self):
-        sections = list(parts(CHANGELOG, "##").items())[1:]
-        for (_, section), (previous, _) in zip(sections, sections[1:]):
-            release, = (each for each in RELEASES if each.version == previous)
-            tables = "".join(f"### {heading}\n{text}" for heading, text in parts(section, "###").items() if rows(text))
-            found = faults(tables, previous.rsplit(".", 1)[0], release.is_at_least("0.5.0"), columns=["Was", "Is"])
-            self.assertEqual(list(found), [])
+    def test_only_the_changelog_lists_changes(self):
+        self.assertEqual(rows(PAGE), rows(parts(PAGE, "##")["What stays compatible"]))
+        self.assertEqual(list(ROOT.glob("docs/upgrading-*")), [])
 
     def test_faults_are_found(self):
-        table = "### Clients of 0.5\n| Kind | Was | Is | What to do |\n|---|---|---|---|\n| Addition | a | b | c |\n"
-        self.assertEqual(list(faults(table, "0.5", True)), [])
-        self.assertTrue(list(faults(table.replace("Addition", "Change"), "0.5", True)))
-        self.assertTrue(list(faults(table.replace(" c ", " Nothing "), "0.5", True)))
-        for text in (table.replace("Addition", "Break"), table.replace("Kind | ", ""), table.replace(" b ", ""),
-                     table.replace("Clients", "Others"), table + "It fails now.\n", "- It fails now.\n" + table):
-            self.assertTrue(list(faults(text, "0.5", True)), text)
+        table = "### Clients of 0.5\n| Kind | Change | What to do |\n|---|---|---|\n| Addition | a | b |\n"
+        self.assertEqual(list(faults(table, "0.5")), [])
+        self.assertTrue(list(faults(table.replace("Addition | a | b", "Break | a |"), "0.5", breaks=1)))
+        for text in (table.replace("Addition", "Other"), table.replace(" b ", " Nothing "), "",
+                     table.replace("Addition", "Break"), table.replace("Kind | ", ""), table.replace(" a ", ""),
+                     table.replace("Clients", "Others"), table + "It fails now.\n", "- It fails now.\n" + table,
+                     table + "| Corrected result | a | |\n"):
+            self.assertTrue(list(faults(text, "0.5")), text)
 
 
 if __name__ == "__main__":

@@ -126,7 +126,7 @@ class Publication(unittest.TestCase):
         wait_for("the subscriber stops", lambda: 'missing replicated column: "checksum"' in self.server.log(), 60)
         wait_for("a current state", lambda: self.sql("SELECT 1 FROM current_states"), 60)
         self.write_secrets()
-        statements, = re.findall(r"^```sql\n(.*?)^```", (ROOT / "docs/upgrading.md").read_text("utf-8"), re.M | re.S)
+        statements, = re.findall(r"^```sql\n(.*?)^```", (ROOT / "CHANGELOG.md").read_text("utf-8"), re.M | re.S)
         self.server.query(statements, "copy")
         wait_for(self.server.log, lambda: len(self.rows_with_secret("copy")) == 2, 90, every=0.3)
 
