@@ -1,5 +1,5 @@
-"""An expiry in separated regions only hides the aggregate, unless a write reuses its id (docs/api-reference.md,
-"Expiry"). `World.expire` always records a deletion, and `reconcile` withdraws it when the regions meet."""
+"""An expiry in separated regions only hides the aggregate, unless a write reuses its id (docs/expiry.md).
+`World.expire` always records a deletion, and `reconcile` withdraws it when the regions meet."""
 from outcomes import Difference, Skip, expect
 from schemas import Schema
 from session import Session, Step, seconds
