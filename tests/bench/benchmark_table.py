@@ -114,6 +114,12 @@ def split_page(path: str, row: str = "") -> tuple[str, str, str]:
     return before + begin, block, end + after
 
 
+def stated_machine(path: str) -> str:
+    """The machine that the page's introduction names. Blocks name only another one."""
+    with open(path, encoding="utf-8") as file:
+        return file.read().partition("The test machine has ")[2].partition(". ")[0]
+
+
 def write_page(path: str, text: str, row: str = "") -> None:
     before, _, after = split_page(path, row)
     with open(path, "w", encoding="utf-8") as file:

@@ -19,7 +19,7 @@ from typing import Callable, Sequence
 import cache_hits
 from benchmark_meters import resident_bytes, stolen_seconds, thread_us
 from benchmark_sides import NodeSide, RedisSide, wait_quiet
-from benchmark_table import Turn, divide, median, milliseconds, split_page
+from benchmark_table import Turn, divide, median, milliseconds, split_page, stated_machine
 from realistic_games import REDIS_PURCHASE_WITH_PLAYER, Game, Stage, player_json
 from support.realistic import ITEMS, PRICE
 from support.redis import Redis
@@ -230,7 +230,8 @@ def headline(page: Path) -> str:
                      for line in block.splitlines() if line.startswith("Failures: "))
     origins: dict[str, list[str]] = {}
     for row, block in blocks.items():
-        origins.setdefault(block[block.index("Measured with "):].partition(", by ")[0], []).append(row)
+        origin = block[block.index("Measured with "):].partition(", by ")[0]
+        origins.setdefault(origin if " on " in origin else f"{origin} on {stated_machine(str(page))}", []).append(row)
     return (markdown(["deployment", "load", "requests", "p99 latency"], *rows) + "\n"
             + "".join(f"{origin}, by `tests/bench/run.sh --rows {','.join(names)}`.\n"
                       for origin, names in origins.items()) + failed)
