@@ -29,6 +29,7 @@ struct gs_home_wanted {
     uint64_t look_mono_ms;
     char lender[GS_REGION_NAME_MAX + 1]; /* the region that has lent the home, or "" */
     bool is_missed;                      /* this region has needed the home during the loan */
+    bool is_claimed;                     /* a claim has succeeded, but the record does not show that yet */
     uint64_t linger_mono_ms;             /* the loan does not end before this time */
     size_t type_length;
     uint8_t key[];

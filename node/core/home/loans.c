@@ -34,8 +34,9 @@ bool gs_loan_is_wanted(const struct gs_core *core, const struct gs_command *comm
         return false; /* an operator transfers the home */
     }
     const struct gs_rules *rules = gs_rules_find(core, change->aggregate_type);
-    if (command->request.write.borrows || rules == NULL || !rules->home_follows_player) {
-        return command->request.write.borrows;
+    const bool borrows = command->request.write.borrows || command->request.write.claims;
+    if (borrows || rules == NULL || !rules->home_follows_player) {
+        return borrows;
     }
     const struct gs_action_call *call = command->request.write.call;
     if (call != NULL) { /* a timer's call has hooks, and names a player who has sent no request */
@@ -62,8 +63,39 @@ const char *gs_home_region(struct gs_core *core, struct gs_slice type, struct gs
         holder == NULL) {
         return NULL;
     }
-    const char *lender = holder == core->origins.self ? gs_loan_lender(core, type, id) : NULL;
-    return lender != NULL ? lender : holder->region;
+    const struct gs_home_wanted *loan = holder == core->origins.self ? find_loan(core, type, id) : NULL;
+    return loan != NULL && !loan->is_claimed ? loan->lender : holder->region;
+}
+
+/* True if this node holds the home for another region: as a loan, or during that region's drain. */
+static bool is_held_for_another(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    const struct gs_origin_state *holder = NULL;
+    return gs_home_step_of(core, type) == GS_HOME_OWNED && gs_home_holder(core, type, id, &holder) == 0 &&
+           holder == core->origins.self &&
+           (find_loan(core, type, id) != NULL ||
+            (gs_home_recorded_holder(core, type, id, &holder) == 0 && holder != core->origins.self));
+}
+
+int gs_loans_claim(struct gs_core *core, const struct gs_write *write) {
+    struct gs_homes_asked *asked = &core->homes->asked;
+    for (uint32_t i = 0; i < write->change_count; i++) {
+        const struct gs_write_change *it = &write->changes[i];
+        if (!is_held_for_another(core, it->aggregate_type, it->aggregate_id)) {
+            continue;
+        }
+        struct gs_home_wanted *wanted = gs_home_find_wanted(asked, it->aggregate_type, it->aggregate_id);
+        wanted = wanted != NULL ? wanted : gs_home_add_wanted(asked, it->aggregate_type, it->aggregate_id);
+        if (wanted == NULL) {
+            return GS_ENOMEM;
+        }
+        wanted->is_claimed = true;
+        gs_home_make_due(asked, wanted);
+        struct gs_cell *cell = gs_cell_find(core, it->aggregate_type, it->aggregate_id);
+        if (cell != NULL) {
+            gs_cell_drop_view(core, cell); /* it names the lender */
+        }
+    }
+    return 0;
 }
 
 struct share {

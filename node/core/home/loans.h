@@ -8,7 +8,10 @@
  *
  * A borrowed home moves only back to its lender, so loans do not nest. A write that does not borrow ends the loan, and
  * the home stays. So does a lender that can no longer receive it. This module is policy: no decision in it affects
- * safety, because a loan consists of two ordinary transfers. */
+ * safety, because a loan consists of two ordinary transfers.
+ *
+ * A write that *claims* a home borrows it, and ends the loan if it succeeds. A rejected claim thus leaves the home with
+ * the region that uses it, and the holder needs no knowledge of claims. */
 #ifndef GS_NODE_CORE_HOME_LOANS_H
 #define GS_NODE_CORE_HOME_LOANS_H
 
@@ -33,6 +36,9 @@ bool gs_loan_is_recorded(const struct gs_cell *record);
 int gs_loan_limit_draws(const struct gs_aggregate *aggregate, struct gs_delta *delta);
 /* Call after the state of an aggregate has changed, which may be a home record. Returns 0 or GS_ENOMEM. */
 int gs_loans_follow(struct gs_core *core, const struct gs_cell *record);
+/* Call when a write that claims has succeeded, before its response is rendered. Its homes become this region's own at
+ * the end of the step, and so in the same commit. Returns 0 or GS_ENOMEM. */
+int gs_loans_claim(struct gs_core *core, const struct gs_write *write);
 /* Records that a write or timer of this region needs a home that is elsewhere. If the home is on loan, its return then
  * counts as contention, so that it stays for a while and a series of loans cannot starve the lender. */
 void gs_loan_note_missed(struct gs_core *core, struct gs_slice type, struct gs_slice id);
@@ -47,5 +53,7 @@ int gs_home_lend(struct gs_core *core, struct gs_slice type, struct gs_slice id,
 int gs_home_return(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* Like gs_home_adopt, but also ends the home's loan, if any. Writes up to two events. */
 int gs_home_keep(struct gs_core *core, struct gs_slice type, struct gs_slice id);
+/* Like gs_home_keep, for a write that is already in the open commit. Begins a further batch if necessary. */
+int gs_home_claim(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 
 #endif

@@ -111,6 +111,15 @@ static int serve(struct gs_core *core, struct gs_home_wanted *wanted, struct gs_
     int error = find_holder(core, wanted, &holder);
     const struct gs_home_ask *first = error == 0 ? find_first(core, wanted, holder) : NULL;
     if (error != 0 || holder != core->origins.self) { /* the requests stay, because the home may come here next */
+        wanted->is_claimed = wanted->is_claimed && error != 0;
+        return error;
+    }
+    if (wanted->is_claimed) {
+        error = gs_home_claim(core, type_of(wanted), id_of(wanted));
+        wanted->is_claimed = error != 0;
+        if (error == 0) {
+            gs_home_make_due(&core->homes->asked, wanted); /* for the requests of other regions */
+        }
         return error;
     }
     if (wanted->linger_mono_ms > core->mono_ms) {
@@ -170,7 +179,7 @@ int gs_homes_serve(struct gs_core *core, struct gs_update *update) {
         asked->first_due = wanted->next_due;
         wanted->is_due = false;
         wanted->kept_from = NULL;
-        if (find_first(core, wanted, NULL) == NULL && !is_lent(wanted)) {
+        if (find_first(core, wanted, NULL) == NULL && !is_lent(wanted) && !wanted->is_claimed) {
             gs_home_drop_wanted(asked, wanted);
             continue;
         }

@@ -110,6 +110,16 @@ int gs_home_keep(struct gs_core *core, struct gs_slice type, struct gs_slice id)
                : write_ops(core, type, id, "gs.home.moved", &end_loan, 1);
 }
 
+/* The events must be in the commit of the borrowing write, which can hold a further batch. */
+static int make_room(struct gs_core *core, uint32_t events) {
+    return core->log.writer.count + events > GS_BATCH_EVENTS_MAX ? gs_group_seal_own(core, &core->log.open) : 0;
+}
+
+int gs_home_claim(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    const int error = make_room(core, 2);
+    return error != 0 ? error : gs_home_keep(core, type, id);
+}
+
 int gs_home_return(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     const char *lender = gs_loan_lender(core, type, id);
     GS_ASSERT(lender != NULL && (gs_drain_is_on(core) || is_held_by(core, type, id, core->origins.self)));
@@ -121,8 +131,7 @@ int gs_home_return(struct gs_core *core, struct gs_slice type, struct gs_slice i
         gs_transfer_admit(core, ops[0].target_name, "", &problem) != 0) {
         return gs_home_keep(core, type, id);
     }
-    /* The event must be in the commit of the borrowing write, which can hold a further batch. */
-    const int error = core->log.writer.count == GS_BATCH_EVENTS_MAX ? gs_group_seal_own(core, &core->log.open) : 0;
+    const int error = make_room(core, 1);
     return error != 0 ? error : write_ops(core, type, id, "gs.home.moved", ops, 2);
 }
 

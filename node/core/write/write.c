@@ -387,6 +387,10 @@ static int carry_out_parts(struct gs_core *core, struct gs_command *command, uin
     return 0;
 }
 
+static int note_claim(struct gs_core *core, const struct gs_command *command, const struct gs_write *write) {
+    return command->request.write.claims ? gs_loans_claim(core, write) : 0;
+}
+
 int gs_write_carry_out(struct gs_core *core, struct gs_command *command, uint32_t index, uint64_t *group) {
     const struct gs_write *write = &command->request.write.writes[index];
     struct gs_write_result *result = &command->result.write.items[index];
@@ -407,7 +411,9 @@ int gs_write_carry_out(struct gs_core *core, struct gs_command *command, uint32_
     int fatal = 0;
     int error = gs_write_prepare(core, NULL, write, &arena, &prepared, result);
     if (error == 0 && !prepared.has_changes && write->change_count > 0) {
-        error = leave_unchanged(core, command, write, result, group);
+        /* A used name needs no home, so whether one has come here depends on timing. */
+        error = result->already_applied ? 0 : note_claim(core, command, write);
+        error = error != 0 ? error : leave_unchanged(core, command, write, result, group);
         const bool records_key = write->idempotency.present && command->request.write.call == NULL;
         fatal = error == 0 && records_key ? remember_answer(core, write, 0, NULL, group) : 0;
     } else if (error == 0) {
@@ -418,7 +424,8 @@ int gs_write_carry_out(struct gs_core *core, struct gs_command *command, uint32_
         }
         if (error == 0) {
             *group = core->log.open.number;
-            fatal = accept_write(core, command, write, &prepared, result);
+            fatal = note_claim(core, command, write);
+            fatal = fatal != 0 ? fatal : accept_write(core, command, write, &prepared, result);
         }
     }
     if (error != 0) {

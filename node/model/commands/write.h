@@ -213,6 +213,7 @@ struct gs_write_request {
     bool names_this_region;       /* the request's Idempotency-Region is this region */
     struct gs_slice other_region; /* or else that name; `bytes` is NULL if there is none */
     bool borrows;                 /* homes that come from other regions return there (node/core/home/loans.h) */
+    bool claims;                  /* they return only if the write fails, whatever the type's `homeFollows` is */
     bool want_views;              /* return each aggregate's state after the write, in gs_change_result.view */
     bool want_tags; /* fill in gs_change_result.view with the ETag, but without the document, which may be large */
     struct gs_view_fields fields; /* the fields to include in the returned states */

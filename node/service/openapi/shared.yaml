@@ -231,10 +231,15 @@ parameters:
   Home:
     name: Home
     in: header
-    description: >-
+    description: |
       With `borrow`, each home that the write obtains from another region returns there, in the commit that holds the
-      write. It also returns if the write fails. The header has no effect on aggregates without homes.
-    schema: {type: string, enum: [borrow]}
+      write. It also returns if the write fails. With `claim`, the homes of all aggregates of a successful write stay in
+      this region, even if the schema has `"homeFollows":"player"`, and those of a rejected write return.
+
+      The header has no effect on aggregates without homes. `claim` has no effect with a player token, and moves no home
+      in a dry run, in a retry that returns an earlier result, or if the change's `once` name is already used. Each event
+      of a batch that is not atomic claims separately. A node of release 0.7 or earlier rejects `claim` with status 400.
+    schema: {type: string, enum: [borrow, claim]}
   ReplayOnly:
     name: replayOnly
     in: query
@@ -288,9 +293,10 @@ parameters:
       - `0`, if the aggregate did not exist.
 
       If the aggregate has changed since then, the node applies only the client's changes relative to that state and
-      preserves the changes of other writers. A field that both sides wrote is recorded in the conflict ledger. If
-      another writer has changed the type of such a field, the write is rejected with status 409 and the current ETag. A
-      region that has not yet received the base state waits for it, as it does for a `Causal-Token`.
+      preserves the changes of other writers. The fields merge like concurrent writes: the differences of a counter add
+      up, and a register that both sides wrote is recorded in the conflict ledger. If another writer has changed the type
+      of a written field, the write is rejected with status 409 and the current ETag. A region that has not yet received
+      the base state waits for it, as it does for a `Causal-Token`.
     schema: {type: string}
     example: "0"
   IfMatchRead:

@@ -134,8 +134,8 @@ Schema:
       description: >-
         Selects the writes that move a home. With `writer`, the default, every write does. `player` needs
         `"writes":"home"`. An aggregate then belongs to the player whose id or subject is its id, or whose `PLAYER_ID::`
-        begins its id. Only that player's requests and a server's calls with that `player` move its home. All other
-        writes, including those of timers, act as with the header `Home: borrow`.
+        begins its id. Only that player's requests, a server's calls with that `player`, and a server's writes with
+        `Home: claim` move its home. All other writes, including those of timers, act as with the header `Home: borrow`.
     check:
       type: string
       maxLength: 16384

@@ -344,13 +344,16 @@ static int read_stored_in(const struct gs_request *request, uint32_t *ret_region
     return gs_problem_set(&fault->problem, GS_EINVAL, "Stored-In", "must be a positive number of regions");
 }
 
-static int read_home(const struct gs_request *request, bool *ret_borrows, struct gs_fault *fault) {
+/* A player's claim has no effect, because `homeFollows` protects each player's home from the other players. */
+static int read_home(const struct gs_request *request, struct gs_command *command, struct gs_fault *fault) {
     struct gs_slice text = {0};
     const int error = gs_request_header(request, "Home", &text, fault);
-    *ret_borrows = gs_slice_is(text, "borrow");
-    return error != 0 || text.bytes == NULL || *ret_borrows
+    const bool is_claim = gs_slice_is(text, "claim");
+    command->request.write.borrows = gs_slice_is(text, "borrow");
+    command->request.write.claims = is_claim && request->principal->player_sub.length == 0;
+    return error != 0 || text.bytes == NULL || is_claim || command->request.write.borrows
                ? error
-               : gs_problem_set(&fault->problem, GS_EINVAL, "Home", "must be \"borrow\", or be omitted");
+               : gs_problem_set(&fault->problem, GS_EINVAL, "Home", "must be \"borrow\" or \"claim\", or be omitted");
 }
 
 static int note_write(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -384,7 +387,7 @@ int gs_await_write(struct gs_request *request, struct gs_command *command, gs_st
     struct gs_fault *fault = &request->fault;
     int error = gs_request_wait_ms(request, "Wait", &command->wait_ms, fault);
     error = error != 0 ? error : read_stored_in(request, &command->request.write.stored_in, fault);
-    error = error != 0 ? error : read_home(request, &command->request.write.borrows, fault);
+    error = error != 0 ? error : read_home(request, command, fault);
     if (error != 0) {
         return error;
     }

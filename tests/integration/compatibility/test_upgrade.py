@@ -190,6 +190,24 @@ class FromPrevious(FromAnyRelease, unittest.TestCase):
         assert_equal_digests(*cluster)
         return types()
 
+    def test_a_claim_takes_a_home_from_the_previous_version(self):
+        cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
+        old, new = cluster
+        new.upgrade()
+        cluster.wait_linked()
+        old.call("PUT", "/schema/soldier", {"writes": "home", "homeFollows": "player"})
+        wait_for("homes", lambda: all(node.call("GET", "/state/soldier/a/home").json.get("agreed") for node in cluster))
+        path = "/state/soldier/" + old.call_linked("POST", "/state/soldier", {"name": "Ada"}).json["aggregateId"]
+        self.assertEqual(old.call_linked("POST", path + "/home", {"region": old.region}).status, 200)
+        cluster.wait_converged()
+        claim = {"Home": "claim"}
+        for node, name, headers, status, home in ((new, "Bob", claim, 422, old), (new, "Ada", claim, 200, new),
+                                                  (old, "Ada", {}, 200, new)):
+            body = builders.patch(builders.op("require", "/name", equals=name), builders.increment("/xp"))
+            self.assertEqual(node.call_linked("PATCH", path, body, headers).status, status)
+            cluster.wait_converged()
+            self.assertEqual([each.call("GET", path).json["home"]["region"] for each in cluster], [home.region] * 2)
+
     def test_expiry_between_versions(self):
         cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], network=Network(),
                                             node_type=UpgradableNode))

@@ -1,4 +1,4 @@
-"""Borrowed homes through the API: the header `Home: borrow` and the schema member `homeFollows`.
+"""Borrowed and claimed homes through the API: the header `Home` and the schema member `homeFollows`.
 
 tests/simulation/test_homes.c and test_drains.c cover delays, crashes and membership changes in virtual time.
 
@@ -24,6 +24,7 @@ PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
 WAIT = {"Wait": "10000"}
 BORROW = {"Home": "borrow", **WAIT}
+CLAIM = {"Home": "claim", **WAIT}
 XP = increment("/xp")
 ACTIONS = {
     "gain": 'for _, id in ipairs(a.ids) do ctx.change(a.type, id, {{op = "increment", path = "/xp", by = 1}}) end',
@@ -179,7 +180,7 @@ class Borrowing(unittest.TestCase):
         wait_for("the unused homes end", lambda: not any(self.cluster[US].state("gs.home." + name) for name in names))
 
     def test_invalid_values_are_rejected(self) -> None:
-        for value in ("keep", "borrow, borrow", EU):
+        for value in ("keep", "borrow, borrow", "borrow, claim", EU):
             answer = self.cluster[EU].patch("hero/invalid", XP, headers={"Home": value})
             self.assertEqual((answer.status, answer.json.get("field")), (400, "Home"), (value, answer))
         for schema in ({"homeFollows": "player"}, {"writes": "home", "homeFollows": "server"}):
@@ -207,6 +208,75 @@ class Borrowing(unittest.TestCase):
             soldier = self.place(EU, "soldier/" + name)
             succeed(self.send(US, "PATCH", "/state/" + soldier, patch(XP), WAIT, player("ada")))
             self.assertEqual(self.home(US, soldier), EU, name)
+
+    def test_every_route_claims(self) -> None:
+        first, second = self.place(EU, "soldier/steam-1"), self.place(EU, "soldier/steam-2")
+        both, server = [first, second], token("server", "state:read state:write events:write")
+        batch = [event(first, XP), event(second, XP), event(first, XP)]
+        requests: list[tuple[str, str, Any, list[str]]] = [
+            ("PATCH", "/state/" + first, patch(XP, once="login"), [first]),
+            ("POST", "/events", transaction(change(first, XP), change(second, XP)), both),
+            ("POST", "/events", {"events": batch}, both),
+            ("POST", "/events", {"events": batch, "atomic": True}, both),
+            ("POST", "/actions/gain", {"type": "soldier", "ids": ["steam-1", "steam-2"]}, both),
+            ("POST", f"/state/{first}/rollback", {"toVersion": 1}, [first]),
+            ("PUT", "/state/" + first, {"name": "Ada"}, [first]),
+            ("PUT", "/state/" + first, {"name": "Ada"}, [first])]  # It writes no event.
+        for number, (method, path, body, claimed) in enumerate(requests):
+            region = (US, AP)[number % 2]
+            with self.subTest(number=number, path=path):
+                response = succeed(self.send(region, method, path, body, CLAIM, server))
+                self.assertEqual([self.home(region, name) for name in claimed], [region] * len(claimed))
+                self.assertNotIn("lender", self.cluster[region].state("gs.home." + first))
+                if method != "POST":
+                    self.assertEqual(response.json["home"], {"region": region})
+                self.cluster.wait_converged()
+        with WebSocket(self.cluster[EU].stream_port, server) as socket:
+            wait_for("a claim on a WebSocket",
+                     lambda: socket.call("PATCH", "/state/" + first, patch(XP), CLAIM)["status"] == 200)
+        succeed(self.send(AP, "PATCH", "/state/" + first, patch(XP), WAIT, server))
+        self.await_home(first, EU)
+
+    def test_a_claim_that_writes_nothing_new_moves_no_home(self) -> None:
+        for kind in ("soldier", "hero"):
+            name, other = self.place(US, kind + "/kept"), self.place(US, kind + "/taken")
+            keyed, failure = {**CLAIM, "Idempotency-Key": kind}, op("require", "/xp", equals=-1)
+            succeed(self.send(AP, "PATCH", "/state/" + name, patch(XP, once="login"), keyed))
+            self.place(EU, name)
+            requests = [
+                ("PATCH", "/state/" + name, patch(XP, once="login"), keyed, 200),
+                ("PATCH", "/state/" + name, patch(XP, once="login"), CLAIM, 200),
+                ("POST", "/events", {"events": [event(name, XP, once="login")] * 2, "atomic": True}, CLAIM, 200),
+                ("PATCH", "/state/" + name, patch(failure, XP), CLAIM, 422),
+                ("POST", "/actions/gain?dryRun=true", {"type": kind, "ids": ["kept"]}, CLAIM, 200),
+                ("POST", "/events", {"events": [event(name, XP), event(other, failure)], "atomic": True}, CLAIM, 422),
+                ("POST", "/events", {"events": [event(other, XP), event(name, failure)]}, CLAIM, 207)]
+            for method, path, body, headers, status in requests:
+                self.assertEqual(self.send(AP, method, path, body, headers).status, status, body)
+                self.assertEqual(self.home(AP, name), EU, body)
+            self.await_home(other, AP)
+
+    def test_a_claim_has_no_effect_for_a_player_or_without_homes(self) -> None:
+        soldier = self.place(EU, "soldier/victim")
+        succeed(self.send(US, "PATCH", "/state/" + soldier, patch(XP), CLAIM, player("mallory")))
+        self.assertEqual(self.home(US, soldier), EU)
+        succeed(self.send(US, "PATCH", "/state/" + soldier, patch(XP), CLAIM, player("victim")))
+        self.assertEqual(self.home(US, soldier), US)
+        self.assertNotIn("home", succeed(self.send(US, "PATCH", "/state/guild/red", patch(XP), CLAIM)).json)
+
+    def test_a_claimed_home_does_not_return_to_a_drained_region(self) -> None:
+        names = {region: self.place(AP, "soldier/drained-" + region) for region in REGIONS}
+        wait_for("the drain", lambda: self.cluster[AP].call("POST", "/cluster/drain", {"to": US}).status == 200, 120)
+        try:
+            for region in (EU, US):
+                succeed(self.send(region, "PATCH", "/state/" + names[region], patch(XP), CLAIM))
+                failing = patch(op("require", "/xp", equals=-1))
+                self.assertEqual(self.send(region, "PATCH", "/state/" + names[AP], failing, CLAIM).status, 422)
+        finally:
+            self.cluster[AP].call("DELETE", "/cluster/drain")
+            wait_for("the drain ends", lambda: not any(node.status()["drains"] for node in self.cluster), 120)
+        for region, name in names.items():
+            self.await_home(name, region)
 
     def test_a_timer_borrows_from_its_own_player(self) -> None:
         eve = player_id("eve")
