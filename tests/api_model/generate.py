@@ -102,6 +102,8 @@ class Draws:
             options["probe"] = True  # sent even if the home is unreachable, which takes a second
         if self.release >= (0, 5) and self.count % 3 == 0:
             options["borrows"] = True
+        elif self.release >= (0, 8) and self.count % 5 < 2:
+            options["claims"] = True
         if self.release >= (0, 4) and rng.random() < 0.12:
             return self.call(key, region, **options)
         if self.release >= (0, 8) and self.count % 4 == 1:
@@ -178,6 +180,8 @@ class Draws:
             return self.step("rollback_twice", region, on=key, **target, **{"and": self.region(region)})
         if self.release >= (0, 5) and self.count % 3 == 0:
             target["borrows"] = True
+        elif self.release >= (0, 8) and self.count % 5 < 2:
+            target["claims"] = True
         return self.step("rollback", on=key, **target, **self.rng.choice([{}, {}, {"keyed": True}, {"dryRun": True}]))
 
     # Reads

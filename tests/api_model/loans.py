@@ -1,5 +1,6 @@
-"""Borrowed homes: a request that borrows leaves each home where it was, whatever its result (docs/homes.md)."""
-from typing import Iterable
+"""Borrowed and claimed homes (docs/homes.md). A request that borrows leaves each home where it was, whatever its
+result. So does a server's claim, except that the homes of its successful events stay in its region."""
+from typing import Container, Iterable
 
 from outcomes import expect
 from session import Session, Step
@@ -10,12 +11,14 @@ class Loans:
 
     def __init__(self, session: Session, step: Step, keys: Iterable[str], headers: dict[str, str]) -> None:
         self.session, self.region = session, step["in"]
-        if step.get("borrows"):
-            headers["Home"] = "borrow"
+        if step.get("borrows") or step.get("claims"):
+            headers["Home"] = "borrow" if step.get("borrows") else "claim"
+        self.claims = headers.get("Home") == "claim" and "player" not in step
         world = session.world
         # A step's player may own the aggregate. The home of an aggregate that ends is released.
         lent = [key for key in keys if world.is_linked and world.schema(key).has_homes and self.lasts(key)
-                and (step.get("borrows") or world.schema(key).home_follows_player and "player" not in step)]
+                and (step.get("borrows") or self.claims
+                     or world.schema(key).home_follows_player and "player" not in step)]
         self.homes = {key: self.settled_home(key) for key in lent}
 
     def lasts(self, key: str) -> bool:
@@ -34,7 +37,10 @@ class Loans:
 
         return self.session.regions.wait(f"the regions agree on the home of {key}", agreed)[0]
 
-    def check(self) -> None:
+    def check(self, written: Container[str]) -> None:
+        """`written` has the aggregates of the request's successful events."""
         for key, home in self.homes.items():
-            if self.lasts(key):
+            if self.lasts(key) and self.claims and key in written:
+                expect("home: after a claim", self.settled_home(key), self.region, key)
+            elif self.lasts(key):
                 expect("home: after a loan", self.settled_home(key), home, key)

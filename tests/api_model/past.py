@@ -149,7 +149,7 @@ def rollback(session: Session, step: Step) -> None:
     answer = session.regions.call(region, "POST", path, body, headers, actor=actor_of(step),
                                   transient=lambda answer: code_of(answer) in transient)
     if editor.view.exists and not editor.view.expiry:
-        loans.check()
+        loans.check([key] if answer.status < 300 else [])
     if editor.refusals:
         expect_refusal("rollback", answer.status, answer.json, editor.refusals)
     elif not (changes_nothing and code_of(answer) in without_effect and not releases_names):

@@ -42,6 +42,7 @@ class Write:
             self.headers["Prefer"] = f"deadline={step['deadline']}"
         if step.get("keyed"):
             self.headers["Idempotency-Key"] = f"key-{session.serial}-{step['n']}"
+        self.written: set[str] = set()  # by the events that succeeded, unless their `once` name was used
         self.members: dict[str, Any] = {}  # of the body, beside the operations
         # The step's `once` names each of its events that changes one aggregate.
         self.names = [step.get("once") if len(event) == 1 else None for event in self.events]
@@ -231,7 +232,7 @@ class Write:
         if self.step.get("keyed") and not is_refused and is_recorded:
             self.session.sent[self.step["n"]] = Sent(request, self.region, answer, self.keys, self.actor)
         self.follow_up(answer)
-        loans.check()
+        loans.check(self.written)
         # A rejected request may not have waited for its causal token.
         if self.step.get("via") == "socket+subscribe" and not is_refused and not self.drops_rights:
             for name, key in named.items():
@@ -333,6 +334,7 @@ class Write:
         expect("write: alreadyApplied", result.get("alreadyApplied"), self.names[index] and prediction.is_applied)
         if prediction.is_applied:
             return
+        self.written.update(self.events[index])
         for key, change in zip(self.events[index], result.get("changes", [result])):
             if self.route == "events" and key in self.chosen:
                 self.session.adopt(key, change["aggregateId"])
