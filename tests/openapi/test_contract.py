@@ -811,10 +811,13 @@ class Everything(unittest.TestCase):
                 self.call("GET", path), self.call("HEAD", path)
 
     def test_7_document(self):
-        answer = self.call("GET", "/openapi.json", bearer="")
-        for method in ("GET", "HEAD"):
+        known = {}
+        for path in ("/openapi.json", "/openapi/game-servers.json"):
+            answer = self.call("GET", path, headers=known, bearer="")
+            self.assertEqual(answer.status, 200)
             known = {"If-None-Match": answer.headers["etag"]}
-            self.assertEqual(self.call(method, "/openapi.json", headers=known).status, 304)
+            for method in ("GET", "HEAD"):
+                self.assertEqual(self.call(method, path, headers=known).status, 304)
 
     def test_7_dashboard(self):
         for path in ("/", "/dashboard/style.css"):
@@ -848,7 +851,7 @@ class Everything(unittest.TestCase):
                 elif method != "HEAD":
                     self.assertEqual(answer.json["code"], "standby", path)
         self.assertEqual(served, {"/", "/dashboard/style.css", "/health", "/health/live", "/health/ready", "/metrics",
-                                  "/openapi.json"})
+                                  "/openapi.json", "/openapi/game-servers.json"})
 
     def test_8_a_node_that_catches_up_serves_no_state(self):
         served = set()
@@ -861,8 +864,8 @@ class Everything(unittest.TestCase):
                 if method != "HEAD" and (answer.status != 503 or answer.json["code"] != "starting"):
                     served.add(path.split("?")[0].split("/")[1])
         self.assertEqual(served, {"", "audit", "bans", "cluster", "dashboard", "erasures", "forks", "health", "metrics",
-                                  "openapi.json", "peers", "quarantine", "rules", "schema", "subjects", "sync",
-                                  "violations"})
+                                  "openapi", "openapi.json", "peers", "quarantine", "rules", "schema", "subjects",
+                                  "sync", "violations"})
 
     def test_8_identity_without_authentication(self):
         with Server(PROGRAM, "auth=off") as server:

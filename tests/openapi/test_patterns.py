@@ -156,6 +156,7 @@ CASES = {
     "getHealthReady": reads(ANY_HEALTH, "/health/ready"),
     "getMetrics": reads(OK, "/metrics"),
     "getOpenApi": reads(OK, "/openapi.json"),
+    "getServerOpenApi": reads(OK, "/openapi/game-servers.json"),
     "getDashboard": reads(OK, "/"),
     "getDashboardFile": reads(OK, "/dashboard/main.js"),
 }

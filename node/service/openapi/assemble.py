@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Joins the parts of the OpenAPI document (README.md), and writes it as JSON, as a C source that holds it, and what the
-program needs of it (routes.py).
+program needs of it (routes.py). The C source also holds the document for game servers (game_servers.py).
 
 usage: assemble.py OUT.json OUT.c HANDLERS.h ROUTES.c PART.yaml…"""
 import copy
@@ -11,6 +11,7 @@ import sys
 
 import yaml
 
+import game_servers
 import routes
 
 METHODS = ("get", "put", "post", "delete", "patch")
@@ -198,14 +199,16 @@ def without_forms(value):
     return [without_forms(item) for item in value] if isinstance(value, list) else value
 
 
-def write_c(text, path):
-    data = text.encode()
+def serialize(document):
+    return json.dumps(without_forms(document), separators=(",", ":"), ensure_ascii=False)
+
+
+def define_in_c(name, document):
+    data = serialize(document).encode()
     digest = hashlib.blake2b(data, digest_size=16).hexdigest()
     rows = [", ".join(str(byte) for byte in data[at:at + 32]) + "," for at in range(0, len(data), 32)]
-    path.write_text("/* Made by assemble.py. */\n#include \"node/service/admin/openapi.h\"\n\n"
-                    f"const char gs_openapi_etag[] = \"\\\"{digest}\\\"\";\n"
-                    f"const size_t gs_openapi_size = {len(data)};\n"
-                    "const unsigned char gs_openapi_text[] = {\n" + "\n".join(rows) + "\n};\n", encoding="ascii")
+    return (f"\nstatic const unsigned char {name}[] = {{\n" + "\n".join(rows) + "\n};\n"
+            f"const struct gs_openapi gs_openapi_{name} = {{{name}, sizeof {name}, \"\\\"{digest}\\\"\"}};\n")
 
 
 def main():
@@ -216,9 +219,10 @@ def main():
     document = assembler.assemble()
     out_handlers.write_text(routes.write_header(document), encoding="utf-8")
     out_routes.write_text(routes.write_source(document), encoding="utf-8")
-    text = json.dumps(without_forms(document), separators=(",", ":"), ensure_ascii=False)
-    out_json.write_text(text, encoding="utf-8")
-    write_c(text, out_c)
+    out_json.write_text(serialize(document), encoding="utf-8")
+    out_c.write_text("/* Made by assemble.py. */\n#include \"node/service/admin/openapi.h\"\n"
+                     + define_in_c("full", document) + define_in_c("game_servers", game_servers.derive(document)),
+                     encoding="ascii")
 
 
 if __name__ == "__main__":

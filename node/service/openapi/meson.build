@@ -8,4 +8,4 @@ openapi_parts = files(
   'schemas/state.yaml',
   'shared.yaml',
 )
-openapi_tools = files('routes.py')
+openapi_tools = files('game_servers.py', 'routes.py')

@@ -17,7 +17,7 @@ from support.websocket import Refused, WebSocket
 PROGRAM = sys.argv.pop(1)
 SECRET = "only-for-the-regions"
 OPEN_PATHS = {"/", "/dashboard/{file}", "/health", "/health/live", "/health/ready", "/metrics", "/openapi.json",
-              "/public/{type}/{id}", "/public/{type}/{id}/entries"}
+              "/openapi/game-servers.json", "/public/{type}/{id}", "/public/{type}/{id}/entries"}
 
 
 class ThreatModel(unittest.TestCase):

@@ -64,7 +64,7 @@ SHOWING = {
 OTHERS = {
     **{path: [""] for path in ("/", "/cluster", "/cluster/digest", "/conflicts", "/health", "/health/live",
                                "/health/ready", "/me", "/openapi.json", "/peers", "/quarantine", "/revisions", "/sync",
-                               "/violations")},
+                               "/openapi/game-servers.json", "/violations")},
     **{"/state/{type}/{id}/" + part: [f"{HERO}/{part}"] for part in ("conflicts", "erase", "home", "stability")},
     "/actions/{action}/errors": [f"/actions/{NAME}/errors"],
     "/dashboard/{file}": ["/dashboard/index.html"],
