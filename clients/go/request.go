@@ -61,6 +61,9 @@ func StoredIn(regions int) Option { return Header("Stored-In", strconv.Itoa(regi
 // BorrowHome makes a write, action or rollback return each home that it acquires to the region that had it.
 func BorrowHome() Option { return Header("Home", "borrow") }
 
+// ClaimHome keeps the homes of a server's write, action or rollback in the region that applies it, if it succeeds.
+func ClaimHome() Option { return Header("Home", "claim") }
+
 // IfMatch rejects the write unless the aggregate still has this State.ETag.
 func IfMatch(etag string) Option { return Header("If-Match", etag) }
 

@@ -112,6 +112,8 @@ int gs_client_player_id(const char *subject, char ret_id[GS_CLIENT_PLAYER_ID_SIZ
 
 /* An element of `headers`. The write, action or rollback returns each home that it acquires to its region. */
 #define GS_CLIENT_BORROW_HOME "Home: borrow"
+/* An element of `headers`. If a server's write, action or rollback succeeds, its homes stay in the server's region. */
+#define GS_CLIENT_CLAIM_HOME "Home: claim"
 
 /* Describes any request of the HTTP API. All members are borrowed until the call returns. They must not point into the
  * client's previous gs_reply, except that `key` may be that reply's `key`. */

@@ -101,6 +101,9 @@ namespace GlobalState
 
         /// <summary>Makes a write, action or rollback return each home that it acquires to its region.</summary>
         public CallOptions BorrowHome() => Header("Home", "borrow");
+
+        /// <summary>Keeps the homes of a server's write, action or rollback in its region, if it succeeds.</summary>
+        public CallOptions ClaimHome() => Header("Home", "claim");
     }
 
     /// <summary>The settings of a worker.</summary>

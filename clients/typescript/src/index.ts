@@ -69,8 +69,11 @@ export interface WriteOptions extends CallOptions {
     wait?: number;
     /** The number of regions that must have the write on disk before the response. */
     storedIn?: number;
-    /** With "borrow", the write returns each home that it acquires to the region that had it. */
-    home?: "borrow";
+    /**
+     * With "borrow", the write returns each home that it acquires to the region that had it. With "claim", the homes
+     * of a server's write stay in the region that applies it, if it succeeds.
+     */
+    home?: "borrow" | "claim";
 }
 
 export interface StateWriteOptions extends WriteOptions {

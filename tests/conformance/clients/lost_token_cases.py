@@ -84,3 +84,11 @@ class LostTokens:
         self.assertEqual({request.headers.get("home") for request in self.sent(is_write)}, {"borrow"})
         self.increment(driver).ok()
         self.assertNotIn("home", self.sent(is_write)[-1].headers)
+
+    def test_claimed_home(self: Any) -> None:
+        driver = self.connect()
+        self.faults.once(is_write, lose_response)
+        self.assertEqual(self.increment(driver, claim=True).value(), 1)
+        self.assertEqual({request.headers.get("home") for request in self.sent(is_write)}, {"claim"})
+        self.increment(driver).ok()
+        self.assertNotIn("home", self.sent(is_write)[-1].headers)

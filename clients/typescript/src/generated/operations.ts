@@ -14,7 +14,7 @@ export interface Operations {
     getAction: { arguments: { action: string; prefer?: string | undefined }; result: Api.ActionDefinition };
     /** Call an action: `POST /actions/{action}`. */
     callAction: { arguments: { action: string; idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false"
-        | undefined; wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | undefined;
+        | undefined; wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | "claim" | undefined;
         player?: string | undefined; dryRun?: "true" | "false" | undefined; each?: Api.Name | undefined; run?: string
         | undefined; skipRules?: "true" | "false" | undefined; idempotencyRegion?: string | undefined; prefer?: string
         | undefined; body?: { [key: string]: unknown } }; result: Api.ActionOutcome };
@@ -65,7 +65,7 @@ export interface Operations {
         }; result: Api.Feed };
     /** Write events: `POST /events`. */
     postEvents: { arguments: { idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined;
-        wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | undefined;
+        wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | "claim" | undefined;
         idempotencyRegion?: string | undefined; prefer?: string | undefined; body: Api.NewEventsWithPrefix };
         result: Api.WrittenEvents | Api.EventBatch };
     /** List an aggregate's events: `GET /events/{type}/{id}`. */
@@ -112,6 +112,9 @@ export interface Operations {
     /** Get this OpenAPI document: `GET /openapi.json`. */
     getOpenApi: { arguments: { ifNoneMatch?: string | undefined; prefer?: string | undefined }; result: Api.Free
         | undefined };
+    /** Get the OpenAPI document for game servers: `GET /openapi/game-servers.json`. */
+    getServerOpenApi: { arguments: { ifNoneMatch?: string | undefined; prefer?: string | undefined }; result: Api.Free
+        | undefined };
     /** List the peer regions: `GET /peers`. */
     getPeers: { arguments: { prefer?: string | undefined }; result: Api.Peers };
     /** Retire a region permanently: `POST /peers/{region}/retire`. */
@@ -149,7 +152,7 @@ export interface Operations {
     /** Cancel events on all their aggregates: `POST /rollback`. */
     rollBackEvents: { arguments: { dryRun?: "true" | "false" | undefined; consequences?: "true" | "false" | undefined;
         differences?: "all" | undefined; idempotencyKey?: string | null | undefined; wait?: number | undefined;
-        storedIn?: number | undefined; home?: "borrow" | undefined; idempotencyRegion?: string | undefined;
+        storedIn?: number | undefined; home?: "borrow" | "claim" | undefined; idempotencyRegion?: string | undefined;
         prefer?: string | undefined; body: Api.EventsRollback }; result: Api.EventsRollbackResult };
     /** Find the consequences of canceling many events: `POST /rollback/consequences`. */
     findRollbackConsequences: { arguments: { prefer?: string | undefined; body: Api.ConsequencesRequest };
@@ -184,13 +187,13 @@ export interface Operations {
     /** Create an aggregate under a new ID: `POST /state/{type}`. */
     createState: { arguments: { type: Api.Name; prefix?: string | undefined; idempotencyKey?: string | null | undefined;
         replayOnly?: "true" | "false" | undefined; wait?: number | undefined; storedIn?: number | undefined;
-        home?: "borrow" | undefined; fields?: string | string[] | undefined; prefer?: string | undefined;
+        home?: "borrow" | "claim" | undefined; fields?: string | string[] | undefined; prefer?: string | undefined;
         idempotencyRegion?: string | undefined; body: object }; result: Api.State | undefined };
     /** Delete an aggregate: `DELETE /state/{type}/{id}`. */
     deleteState: { arguments: { type: Api.Name; id: Api.Name; baseVersion?: string | undefined; ifMatch?: string
         | undefined; ifNoneMatch?: "*" | undefined; idempotencyKey?: string | null | undefined; replayOnly?: "true"
-        | "false" | undefined; wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | undefined;
-        idempotencyRegion?: string | undefined; prefer?: string | undefined }; result: undefined };
+        | "false" | undefined; wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | "claim"
+        | undefined; idempotencyRegion?: string | undefined; prefer?: string | undefined }; result: undefined };
     /** Get an aggregate: `GET /state/{type}/{id}`. */
     getState: { arguments: { type: Api.Name; id: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: string
         | undefined; at?: string | undefined; atVersion?: Api.Count | undefined; as?: Api.Region | undefined;
@@ -199,15 +202,15 @@ export interface Operations {
     /** Apply operations to an aggregate: `PATCH /state/{type}/{id}`. */
     patchState: { arguments: { type: Api.Name; id: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: "*"
         | undefined; idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined;
-        wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | undefined; fields?: string
+        wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | "claim" | undefined; fields?: string
         | string[] | undefined; prefer?: string | undefined; idempotencyRegion?: string | undefined; body: Api.Patch };
         result: Api.PatchedState | undefined };
     /** Create or replace an aggregate: `PUT /state/{type}/{id}`. */
     putState: { arguments: { type: Api.Name; id: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: "*" | undefined;
         idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined; wait?: number
-        | undefined; storedIn?: number | undefined; home?: "borrow" | undefined; baseVersion?: string | undefined;
-        fields?: string | string[] | undefined; prefer?: string | undefined; idempotencyRegion?: string | undefined;
-        body: object }; result: Api.State | undefined };
+        | undefined; storedIn?: number | undefined; home?: "borrow" | "claim" | undefined; baseVersion?: string
+        | undefined; fields?: string | string[] | undefined; prefer?: string | undefined; idempotencyRegion?: string
+        | undefined; body: object }; result: Api.State | undefined };
     /** List an aggregate's conflicts: `GET /state/{type}/{id}/conflicts`. */
     getStateConflicts: { arguments: { type: Api.Name; id: Api.Name; actor?: string | undefined; eventType?: string
         | undefined; from?: string | undefined; to?: string | undefined; limit?: number | undefined; cursor?: string
@@ -225,7 +228,8 @@ export interface Operations {
         };
     /** Erase one aggregate in all regions: `POST /state/{type}/{id}/erase`. */
     eraseState: { arguments: { type: Api.Name; id: Api.Name; wait?: number | undefined; storedIn?: number | undefined;
-        home?: "borrow" | undefined; prefer?: string | undefined; body: Api.EraseRequest }; result: Api.Erasure };
+        home?: "borrow" | "claim" | undefined; prefer?: string | undefined; body: Api.EraseRequest };
+        result: Api.Erasure };
     /** Export one aggregate's data: `GET /state/{type}/{id}/export`. */
     exportState: { arguments: { type: Api.Name; id: Api.Name; limit?: number | undefined; cursor?: string | undefined;
         prefer?: string | undefined }; result: Api.StateExport };
@@ -239,8 +243,8 @@ export interface Operations {
     /** Roll back an aggregate: `POST /state/{type}/{id}/rollback`. */
     rollBackState: { arguments: { type: Api.Name; id: Api.Name; dryRun?: "true" | "false" | undefined;
         idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined; wait?: number
-        | undefined; storedIn?: number | undefined; home?: "borrow" | undefined; idempotencyRegion?: string | undefined;
-        prefer?: string | undefined; body: Api.Rollback }; result: Api.RollbackShown | Api.PastEvent };
+        | undefined; storedIn?: number | undefined; home?: "borrow" | "claim" | undefined; idempotencyRegion?: string
+        | undefined; prefer?: string | undefined; body: Api.Rollback }; result: Api.RollbackShown | Api.PastEvent };
     /** Get an aggregate's cleanup status: `GET /state/{type}/{id}/stability`. */
     getStateStability: { arguments: { type: Api.Name; id: Api.Name; prefer?: string | undefined }; result: Api.Stability
         };
@@ -294,7 +298,7 @@ export interface Operations {
         limit?: number | undefined; cursor?: string | undefined; prefer?: string | undefined }; result: Api.TimerList };
     /** Remove a timer: `DELETE /timers/{type}/{id}/{key}`. */
     deleteTimer: { arguments: { type: Api.Name; id: Api.Name; key: Api.Name; wait?: number | undefined; home?: "borrow"
-        | undefined; prefer?: string | undefined }; result: undefined };
+        | "claim" | undefined; prefer?: string | undefined }; result: undefined };
     /** List cross-region violations: `GET /violations`. */
     listViolations: { arguments: { type?: Api.Name | undefined; id?: Api.Name | undefined; region?: Api.Region
         | undefined; actor?: string | undefined; since?: string | undefined; limit?: number | undefined;
@@ -348,6 +352,7 @@ export const ROUTES = {
     getMe: ["GET", "/me", [], ["Prefer"], false],
     getMetrics: ["GET", "/metrics", [], ["Prefer"], false],
     getOpenApi: ["GET", "/openapi.json", [], ["If-None-Match", "Prefer"], false],
+    getServerOpenApi: ["GET", "/openapi/game-servers.json", [], ["If-None-Match", "Prefer"], false],
     getPeers: ["GET", "/peers", [], ["Prefer"], false],
     retirePeer: ["POST", "/peers/{region}/retire", [], ["Prefer"], true],
     suspendPeer: ["POST", "/peers/{region}/suspend", ["force"], ["Prefer"], false],

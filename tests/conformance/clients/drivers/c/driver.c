@@ -227,7 +227,8 @@ static int64_t write_field(struct command *command) {
         gs_patch_increment(patch, "/n", decimal_of(line, "/by"));
     }
     snprintf(path, sizeof path, "/state/%s/%s", text_of(line, "/type"), text_of(line, "/aggregate"));
-    const char *const headers[] = {gs_json_find_boolean(line, "/borrow", false) ? GS_CLIENT_BORROW_HOME : NULL, NULL};
+    const char *const claim = gs_json_find_boolean(line, "/claim", false) ? GS_CLIENT_CLAIM_HOME : NULL;
+    const char *const headers[] = {gs_json_find_boolean(line, "/borrow", false) ? GS_CLIENT_BORROW_HOME : claim, NULL};
     const struct gs_request request = {"PATCH", path, gs_patch_json(patch), text_of(line, "/key"), headers};
     int64_t task = gs_async_send(client_of(line), &request, on_done, command);
     gs_patch_free(patch);

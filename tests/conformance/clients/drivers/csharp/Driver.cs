@@ -64,6 +64,8 @@ static class Driver
                 var options = new CallOptions { IdempotencyKey = Text(command["key"]) };
                 if (command["borrow"].AsBoolean(false))
                     options.BorrowHome();
+                if (command["claim"].AsBoolean(false))
+                    options.ClaimHome();
                 result["value"] = ValueOf(await target.PatchStateAsync(type, id, increment, options, cancel));
                 break;
             case "set":

@@ -37,7 +37,7 @@ type command struct {
 	Prefix, Subject                string
 	Name, Player                   string
 	Batch, DryRun                  bool
-	Each, Holds, Borrow            bool
+	Each, Holds, Borrow, Claim     bool
 	Method, Path, Body, CursorName string
 	Saved                          []gs.ShardPosition
 }
@@ -69,6 +69,9 @@ func (c command) options() (options []gs.Option) {
 	}
 	if c.Borrow {
 		options = append(options, gs.BorrowHome())
+	}
+	if c.Claim {
+		options = append(options, gs.ClaimHome())
 	}
 	if c.DryRun {
 		options = append(options, gs.DryRun())

@@ -24,9 +24,9 @@ const commands = {
         const shards = command.autoShards ? "auto" : command.shards;
         gs = new GlobalState({ regions, shards, token: () => token, timeout, WebSocket, requests });
     },
-    async increment({ type, aggregate, by, key, once, shard, borrow }, signal) {
+    async increment({ type, aggregate, by, key, once, shard, borrow, claim }, signal) {
         const ops = [op.increment("/n", BigInt(by), { once })];
-        const options = { idempotencyKey: key, home: borrow ? "borrow" : undefined, signal };
+        const options = { idempotencyKey: key, home: borrow ? "borrow" : claim ? "claim" : undefined, signal };
         return { value: valueOf(await clientOf(shard).patchState(type, aggregate, ops, options)) };
     },
     async set({ type, aggregate, value }) {
