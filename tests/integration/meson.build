@@ -95,6 +95,7 @@ process_tests = [
   ['index', files('api/test_index.py'), [], 300],
   ['homes', files('ownership/test_homes.py'), [], 180],
   ['borrowing', files('ownership/test_borrowing.py'), [], 180],
+  ['visits', files('ownership/test_visits.py'), [], 400],
   ['relays', files('ownership/test_relays.py'), [], 240],
   ['live', files('live/test_live.py'), [], 240],
   ['dead_connections', files('fronts/test_dead_connections.py'), [], 300],
