@@ -24,7 +24,8 @@ def install_runtimes(prefix: Path) -> None:
     record = prefix / "complete"
     if record.exists() and record.read_text(encoding="ascii").split() == PACKAGES:
         return
-    host.require(SYSTEM, "micromamba")
+    if not shutil.which("micromamba"):
+        host.unavailable(SYSTEM, "this machine lacks micromamba, which downloads its runtimes")
     shutil.rmtree(prefix, ignore_errors=True)
     try:
         host.run("micromamba", "create", "--yes", "--prefix", prefix, "--override-channels", "--channel", "conda-forge",

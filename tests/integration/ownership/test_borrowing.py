@@ -237,6 +237,13 @@ class Borrowing(unittest.TestCase):
         succeed(self.send(AP, "PATCH", "/state/" + first, patch(XP), WAIT, server))
         self.await_home(first, EU)
 
+    def test_a_large_batch_claims_every_home(self) -> None:
+        names = [f"soldier/crowd-{number}" for number in range(600)]
+        batch = {"events": [event(name, XP, once="login") for name in names]}
+        wait_for("every event is written", lambda: self.send(US, "POST", "/events", batch, CLAIM).status in (200, 201))
+        page = succeed(self.cluster[US].call("GET", "/state/soldier?prefix=crowd-&limit=1000")).json
+        self.assertEqual([item["home"]["region"] for item in page["items"]], [US] * len(names))
+
     def test_a_claim_that_writes_nothing_new_moves_no_home(self) -> None:
         for kind in ("soldier", "hero"):
             name, other = self.place(US, kind + "/kept"), self.place(US, kind + "/taken")
