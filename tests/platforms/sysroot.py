@@ -1,21 +1,27 @@
-"""The libraries of the package group `run` for another architecture, in a folder of their own.
+"""Debian packages of another architecture or suite, with their dependencies, in a folder of their own.
 
 apt works on a private state, so the packages of this machine do not change and root is not needed.
 """
 import os
 import shutil
 from pathlib import Path
+from typing import List
 
 from platforms import host
 from platforms.host import ROOT, run
 
 
 def create(architecture: str, cache: Path) -> Path:
-    """Returns the folder. It is cached until the list of libraries or the sources of this machine's apt change."""
+    """Returns a folder with the libraries of the package group `run`."""
     rows = [line.split() for line in (ROOT / "deploy/packages.txt").read_text(encoding="utf-8").splitlines()]
     libraries = [row[1] for row in rows if row[0] == "run" and row[1].endswith("-dev")]
-    sources = "".join(f"deb {source} main\n" for source in host.debian_sources(architecture))
-    root, state, wanted = cache / "sysroot", cache / "apt", sources + " ".join(libraries)
+    return unpack(architecture, architecture, host.debian_sources(architecture), libraries, cache)
+
+
+def unpack(system: str, architecture: str, suites: List[str], packages: List[str], cache: Path) -> Path:
+    """Returns the folder. It is cached until the packages or the suites, each given as "URI SUITE", change."""
+    sources = "".join(f"deb {suite} main\n" for suite in suites)
+    root, state, wanted = cache / "sysroot", cache / "apt", sources + " ".join(packages)
     stamp = root / "contents"
     if stamp.exists() and stamp.read_text(encoding="utf-8") == wanted:
         return root
@@ -32,8 +38,8 @@ def create(architecture: str, cache: Path) -> Path:
     try:
         run(*apt, "--error-on=any", "update")
     except AssertionError as error:
-        host.unavailable(architecture, f"apt-get update stopped with: {str(error).splitlines()[-1]}")
-    run(*apt, "install", "--download-only", *libraries)
+        host.unavailable(system, f"apt-get update stopped with: {str(error).splitlines()[-1]}")
+    run(*apt, "install", "--download-only", *packages)
     for name in ("lib", "bin", "sbin"):  # Packages use both names of these folders.
         (root / "usr" / name).mkdir(parents=True)
         (root / name).symlink_to(f"usr/{name}")
