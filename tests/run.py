@@ -9,7 +9,7 @@ The default run makes one build, and tests every feature within ten minutes on t
   --full                the default run, plus the other cluster tests, the linters, the upgrade from the previous
                         release, and the parts whose turn it is; takes up to an hour, and needs 3 GB of packages
   --rest                only what --full adds to the default run
-  --platforms           Debian 13 (needs root), arm64 under emulation, and Windows clients under Wine; downloads
+  --platforms           Debian 13 (needs root), arm64 under emulation, Windows clients under Wine, and Godot; downloads
                         several GB once, into the folder TEST_PLATFORMS_CACHE (default: ~/.cache/globalstate/platforms)
   --all                 everything in place of samples and turns, older releases, and the platforms; takes hours
   --explore MINUTES     after the builds, keeps starting random tests and samples with fresh seeds for that long

@@ -5,3 +5,4 @@ test('arm64', python3, args: [files('test_arm64.py'), globalstate_exe, meson.cur
   suite: 'platforms', timeout: 900)
 test('python_client', python3, args: [files('test_python_client.py'), globalstate_exe, '-v'], suite: 'platforms', timeout: 900)
 test('windows', python3, args: [files('test_windows.py'), globalstate_exe, '-v'], suite: 'platforms', timeout: 3600)
+test('godot', python3, args: [files('test_godot.py'), globalstate_exe, '-v'], suite: 'platforms', timeout: 1800)
