@@ -17,6 +17,7 @@ COPY gossip /source/gossip
 COPY sql /source/sql
 COPY clients/c /source/clients/c
 COPY node /source/node
+COPY deploy/production.env /source/deploy/
 RUN meson setup --buildtype=release -Dtests=false /build /source \
     && meson compile -C /build globalstate \
     && cp /build/node/cli/globalstate /globalstate

@@ -197,6 +197,9 @@ static int read_body(struct gs_reader *reader, uint32_t length, struct gs_messag
     case GS_MESSAGE_LOST:
         message->lost = gs_read_bin(reader, GS_MESSAGE_BYTES_MAX);
         return length == 2 ? reader->error : gs_reader_fail(reader, GS_EFORMAT);
+    case GS_MESSAGE_REPORT:
+        message->report = gs_read_bin(reader, GS_MESSAGE_BYTES_MAX);
+        return length == 2 ? reader->error : gs_reader_fail(reader, GS_EFORMAT);
     case GS_MESSAGE_FORK_ASK:
         return length == 3 ? read_fork_question(reader, message) : gs_reader_fail(reader, GS_EFORMAT);
     case GS_MESSAGE_FORK_SAY:
@@ -424,6 +427,12 @@ void gs_message_write_compare(struct gs_slice body, struct gs_buffer *out) {
 void gs_message_write_lost(struct gs_slice body, struct gs_buffer *out) {
     gs_write_array(out, 2);
     gs_write_uint(out, GS_MESSAGE_LOST);
+    gs_write_bin(out, body.bytes, body.length);
+}
+
+void gs_message_write_report(struct gs_slice body, struct gs_buffer *out) {
+    gs_write_array(out, 2);
+    gs_write_uint(out, GS_MESSAGE_REPORT);
     gs_write_bin(out, body.bytes, body.length);
 }
 

@@ -39,7 +39,8 @@ enum gs_message_kind {
     GS_MESSAGE_LOST = 27,      /* the lists of writes that suspensions have lost */
     GS_MESSAGE_LEVELS = 28,    /* the feature levels of the sender, and of the oldest peer that it admits */
     GS_MESSAGE_DECLINED = 29,  /* a request for a home is declined, because its sender lags far behind */
-    GS_MESSAGE_NEWEST = GS_MESSAGE_DECLINED
+    GS_MESSAGE_REPORT = 30,    /* a region's setup and health, asked or answered; the core does not read it */
+    GS_MESSAGE_NEWEST = GS_MESSAGE_REPORT
 };
 
 /* Parts of an answer that may be on their way, or not stored, at a time; a vector that wants grants as many. */
@@ -93,6 +94,7 @@ struct gs_message {
     struct gs_holding *holdings;     /* holdings: owned */
     struct gs_slice compare;         /* compare: the encoded body, borrowed */
     struct gs_slice lost;            /* lost: the encoded body, borrowed */
+    struct gs_slice report;          /* report: JSON text, borrowed */
     struct gs_buffer plain;          /* what came packed; owned, and slices borrow from it */
     struct gs_member_message member; /* members, probe, probe answer */
     struct gs_ask_message ask;       /* rights, stored, home, head, owned, lease */
@@ -126,6 +128,11 @@ void gs_message_write_holdings(const gs_instance *asker, bool rival_alive, const
 /* `body`: of gs_compare_write. */
 void gs_message_write_compare(struct gs_slice body, struct gs_buffer *out);
 void gs_message_write_lost(struct gs_slice body, struct gs_buffer *out);
+void gs_message_write_report(struct gs_slice body, struct gs_buffer *out);
+/* True if the encoded message is a report. It may still be malformed. */
+static inline bool gs_message_is_report(struct gs_slice bytes) {
+    return bytes.length > 1 && bytes.bytes[0] == 0x92 && bytes.bytes[1] == GS_MESSAGE_REPORT;
+}
 /* `frame`: zstd, of an encoded answer of `size` bytes. */
 void gs_message_write_packed(size_t size, struct gs_slice frame, struct gs_buffer *out);
 void gs_message_write_levels(uint32_t level, uint32_t oldest_level, struct gs_buffer *out);

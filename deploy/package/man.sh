@@ -32,13 +32,14 @@ cat <<'PAGE'
 \fI/usr/share/doc/globalstate/tutorial.md\fR builds, tests and deploys a small game. It needs no root, because
 \fBglobalstate\-demo up\fR runs three regions in the current directory.
 .SH FIRST START
-Create a key in each region. Every region needs the same trust file, which lists the public keys of all regions.
+\fBglobalstate setup\fR writes a folder for each region from a list of lines \fIREGION HOST DATABASE_URL\fR. All regions
+need the same trust file and token secret, so run it only once, and copy each folder to its machine.
+\fI/usr/share/doc/globalstate/production.md\fR has all steps, including the proxy's certificate.
 .PP
 .nf
-globalstate keygen \-\-region eu\-west \-\-out /etc/globalstate/key >>/etc/globalstate/trust
-head \-c 48 /dev/urandom | base64 \-w 0 >/etc/globalstate/jwt\-secret
-chown root:globalstate /etc/globalstate/*; chmod 640 /etc/globalstate/*
-editor /etc/globalstate/globalstate.env     # GS_REGION, GS_SEEDS
+globalstate setup regions.txt \-\-cluster mygame\-production
+install \-m 640 \-g globalstate cluster/eu\-west/* /etc/globalstate/
+globalstate doctor
 systemctl start globalstate
 .fi
 .PP

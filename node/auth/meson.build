@@ -15,6 +15,7 @@ auth_lib = static_library(
     'scope.c',
     'signature_cache.c',
     'verifier.c',
+    'weakness.c',
     'words.c',
   ),
   include_directories: [public_include, root_include],

@@ -68,3 +68,9 @@ struct gs_slice gs_item_text(struct gs_slice value) {
 struct gs_slice gs_characters_of(const char *text) {
     return gs_slice_make(text, strlen(text));
 }
+
+int64_t gs_item_integer(struct gs_slice value) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    return value.length > 0 && gs_value_kind(value) == GS_KIND_INT ? gs_read_int(&reader) : 0;
+}

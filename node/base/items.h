@@ -24,6 +24,9 @@ void gs_items_set(struct gs_buffer *map, struct gs_slice name, struct gs_slice v
 /* Returns the text of a string value, or an empty slice for any other value. */
 struct gs_slice gs_item_text(struct gs_slice value);
 
+/* Returns the value of an integer, or 0 for any other value. */
+int64_t gs_item_integer(struct gs_slice value);
+
 static inline bool gs_item_is_true(struct gs_slice value) {
     return value.length == 1 && value.bytes[0] == 0xc3;
 }

@@ -11,6 +11,8 @@
 
 int gs_cli_serve(int argc, char **argv);
 int gs_cli_init(int argc, char **argv);
+int gs_cli_setup(int argc, char **argv);
+int gs_cli_doctor(int argc, char **argv);
 int gs_cli_keygen(int argc, char **argv);
 int gs_cli_trust(int argc, char **argv);
 int gs_cli_token(int argc, char **argv);

@@ -440,7 +440,11 @@ void gs_convergence_print(const struct gs_convergence *convergence) {
             gs_print("    %s cannot be queried: %s\n", lack->region, lack->why);
             continue;
         }
-        gs_print("    %s is missing %" PRIu64 " events from %s", lack->region, lack->events, lack->of);
+        if (strcmp(lack->region, lack->of) == 0) {
+            gs_print("    %s has not confirmed %" PRIu64 " of its own events", lack->region, lack->events);
+        } else {
+            gs_print("    %s is missing %" PRIu64 " events from %s", lack->region, lack->events, lack->of);
+        }
         if (lack->has_seconds && lack->seconds > 0) {
             gs_print(" for %" PRIu64 " s", lack->seconds);
         }

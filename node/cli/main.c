@@ -20,6 +20,8 @@ static const struct {
 } commands[] = {
     {"serve", gs_cli_serve, "run a region's node (serve --help lists the settings)"},
     {"init", gs_cli_init, "write a small backend with a test, as the start of a game"},
+    {"setup", gs_cli_setup, "write the keys, secrets and settings of a production cluster"},
+    {"doctor", gs_cli_doctor, "check a machine before its first start, or all regions of a running cluster"},
     {"keygen", gs_cli_keygen, "generate a region's key and print its trust file entry"},
     {"trust", gs_cli_trust, "list, add, revoke or rotate keys in the trust file"},
     {"token", gs_cli_token, "create or revoke a client token (JWT)"},

@@ -37,8 +37,10 @@ static int ask(struct gs_region_view *region, const char *path, struct gs_buffer
             gs_problem_set(&region->problem, GS_EIO, "",
                            "%s is a standby; use the URL of the region's proxy or active process", region->url);
     } else if (status != 0 && status != 200) {
-        region->error = gs_problem_set(&region->problem, GS_EIO, "", "%s%s returned %ld%s", region->url, path, status,
-                                       status == 401 ? ": a valid token is required" : "");
+        const struct gs_slice detail = gs_map_text(gs_contents_of(ret_value), "detail");
+        region->error = gs_problem_set(&region->problem, GS_EIO, "", "%s%s returned %ld%s%.*s", region->url, path,
+                                       status, detail.length > 0 ? ": " : "", (int)detail.length,
+                                       detail.length > 0 ? (const char *)detail.bytes : "");
     }
     ret_value->length = region->error == 0 ? ret_value->length : 0;
     return region->error;

@@ -18,12 +18,15 @@
 #include "node/cli/hand_over.h"
 #include "node/cli/leftovers.h"
 #include "node/cli/own_key.h"
+#include "node/cli/start_checks.h"
 #include "node/cli/token_keys.h"
 #include "node/front/http/server.h"
 #include "node/front/websocket/server.h"
 #include "node/history/finding.h"
 #include "node/model/shard_cluster.h"
 #include "node/runtime/config/config.h"
+#include "node/runtime/config/setup_report.h"
+#include "node/runtime/health/findings.h"
 #include "node/runtime/health/former_database.h"
 #include "node/runtime/health/notify.h"
 #include "node/runtime/health/relatives.h"
@@ -99,22 +102,6 @@ struct service {
     struct gs_priority request_priority;
     int status;
 };
-
-/* The region that a node is told to be must be the one its key stands for. */
-static int check_identity(const struct service *service, const struct gs_trust *trust, struct gs_problem *problem) {
-    const struct gs_trust_entry *ours = gs_trust_find_key(trust, &service->keys.public_key);
-    const char *key = service->config.key_text != NULL ? "GS_KEY" : service->config.key_file;
-    if (ours == NULL || ours->revoked) {
-        return gs_problem_set(problem, GS_EUNTRUSTED, "GS_TRUST_FILE", "%s %s the key in %s",
-                              service->config.trust_text != NULL ? "GS_TRUST" : service->config.trust_file,
-                              ours == NULL ? "does not list" : "revokes", key);
-    }
-    if (strcmp(ours->region, service->config.region) != 0) {
-        return gs_problem_set(problem, GS_EINVAL, "GS_REGION", "the key in %s belongs to region %s, not %s", key,
-                              ours->region, service->config.region);
-    }
-    return 0;
-}
 
 static int make_data_dir(const char *path, struct gs_problem *problem) {
     if (mkdir(path, 0700) != 0 && errno != EEXIST) {
@@ -219,7 +206,8 @@ static int read_files(struct service *service, struct gs_problem *problem) {
     if (error == 0 && service->config.key_file != NULL) {
         gs_secret_warn_if_readable(service->config.key_file);
     }
-    error = error == 0 ? check_identity(service, &service->trust, problem) : error;
+    error = error == 0 ? gs_start_check_identity(&service->config, &service->keys.public_key, &service->trust, problem)
+                       : error;
     error = error == 0 ? make_data_dir(service->config.data_dir, problem) : error;
     return error == 0 ? read_local_timeline(service, problem) : error;
 }
@@ -300,23 +288,6 @@ static void on_failed(void *context, const char *reason) {
     begin_stop(service);
 }
 
-/* A rotated key stays in the file, because the log was signed with it. Of two unrelated keys, one is a leftover. */
-static void warn_of_two_keys(const struct gs_trust *trust) {
-    for (uint32_t i = 0; i < trust->count; i++) {
-        for (uint32_t j = 0; j < i; j++) {
-            const struct gs_trust_entry *a = &trust->entries[i];
-            const struct gs_trust_entry *b = &trust->entries[j];
-            if (!a->revoked && !b->revoked && strcmp(a->region, b->region) == 0 &&
-                !gs_trust_follows(trust, &a->key, &b->key) && !gs_trust_follows(trust, &b->key, &a->key)) {
-                gs_log(GS_LOG_WARNING, "two_keys",
-                       "the trust file has two keys for %s, and neither is a rotation of the other; revoke the key "
-                       "that is not in use",
-                       a->region);
-            }
-        }
-    }
-}
-
 /* SIGHUP: the trust file again. A bad file changes nothing. */
 static void reload_trust(struct service *service) {
     struct gs_trust trust = {0};
@@ -331,7 +302,7 @@ static void reload_trust(struct service *service) {
     }
     int error = gs_trust_file_read(service->config.trust_file, &trust, &problem);
     if (error == 0) {
-        error = check_identity(service, &trust, &problem);
+        error = gs_start_check_identity(&service->config, &service->keys.public_key, &trust, &problem);
     }
     error = error != 0 ? error : set_profile(service, &trust, &problem);
     if (error != 0) {
@@ -344,7 +315,7 @@ static void reload_trust(struct service *service) {
     gs_node_set_trust(service->node, &service->trust);
     gs_trust_close(&old);
     gs_log(GS_LOG_INFO, "trust_read", "trust file reloaded, %u keys", service->trust.count);
-    warn_of_two_keys(&service->trust);
+    gs_start_warn_of_two_keys(&service->trust);
 }
 
 /* SIGHUP: the keys for tokens again. Bad files change nothing. */
@@ -371,6 +342,10 @@ static void on_signal(uv_signal_t *handle, int number) {
         return; /* the node's parts are closing, or gone */
     }
     if (number == SIGHUP) {
+        gs_setup_warnings_forget_files();
+        if (service->config.key_file != NULL) {
+            gs_secret_warn_if_readable(service->config.key_file);
+        }
         reload_trust(service);
         if (service->http != NULL) {
             reload_keys(service);
@@ -671,6 +646,10 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         .lease = service->lease,
         .handover_grace_ms = (uint32_t)config->handover_grace_ms,
         .scripts = &gs_script_calls,
+        .audit_ms = config->audit_days * DAY_MS,
+        .database_url = config->database_url,
+        .data_directory = config->data_dir,
+        .setup = gs_setup_report(&service->config),
     };
     if (error == 0) {
         error = gs_audit_open(config->database_url, config->data_dir, config->audit_days * DAY_MS, &service->audit,
@@ -689,23 +668,13 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         gs_service_set_loading(service->api, service->is_loading);
         gs_node_set_payer(service->node, gs_service_payer(service->api));
         gs_node_set_observer(service->node, gs_service_observer(service->api));
+        gs_node_set_reporter(service->node, gs_service_reporter(service->api));
         http.service = service->api;
         error = strcmp(config->stream_addr, "off") == 0 ? gs_http_server_start(&http, &service->http, problem)
                                                         : start_with_streams(service, http, problem);
     }
     gs_token_keys_close(&keys);
     return error;
-}
-
-static void warn_of_unused(const struct gs_serve_config *config) {
-    if (config->two_secrets) {
-        gs_log(GS_LOG_WARNING, "setting_unused",
-               "JWT_SECRET and JWT_SECRET_FILE are both set: JWT_SECRET is used and the file is ignored");
-    }
-    if (config->jwks_unused) {
-        gs_log(GS_LOG_WARNING, "setting_unused",
-               "the GS_JWKS_ settings are ignored, because neither JWT_JWKS_URL nor JWT_JWKS_FILE is set");
-    }
 }
 
 /* Each connection needs a file descriptor. HTTP connections leave some for the store and for other regions. */
@@ -789,8 +758,8 @@ static int run(struct service *service, struct gs_problem *problem) {
     } else if (service->config.is_development) {
         gs_development_announce(&service->development, &service->config, gs_http_server_port(service->http));
     }
-    warn_of_unused(&service->config);
-    warn_of_two_keys(&service->trust);
+    gs_start_warn_of_settings(&service->config, &service->trust);
+    gs_start_warn_of_two_keys(&service->trust);
     /* This comes last, because the active process may choose a standby as its successor at once. */
     if (service->lease != NULL && gs_lease_start(service->lease, problem) != 0) {
         on_failed(service, problem->detail);
@@ -826,6 +795,7 @@ static void watch_crashes(struct service *service) {
 int gs_cli_serve(int argc, char **argv) {
     struct service service = {0};
     struct gs_problem problem = {0};
+    gs_setup_warnings_begin(false);
     int error = gs_serve_config_read(argc, argv, &service.config, &problem);
     if (error == 1) {
         return 0;

@@ -3,6 +3,7 @@
 #include "gossip/trust.h"
 #include "node/auth/key_file.h"
 #include "node/auth/verifier.h"
+#include "node/auth/weakness.h"
 #include "node/auth/words.h"
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
@@ -181,6 +182,13 @@ static struct gs_slice alias_of(const char *claim) {
     return claim != NULL ? gs_stray_strip(gs_slice_make(claim, strlen(claim))) : (struct gs_slice){0};
 }
 
+static void warn_if_weak(const char *which, struct gs_slice secret) {
+    const char *weakness = secret.length >= GS_JWT_SECRET_MIN ? gs_secret_weakness(secret) : NULL;
+    if (weakness != NULL) {
+        gs_log(GS_LOG_WARNING, "secret_weak", "%s %s, so it can be guessed", which, weakness);
+    }
+}
+
 int gs_token_keys_read(const struct gs_serve_config *config, struct gs_token_keys *ret_keys,
                        struct gs_problem *problem) {
     *ret_keys = (struct gs_token_keys){.auth = {.issuer = config->jwt_issuer,
@@ -198,8 +206,15 @@ int gs_token_keys_read(const struct gs_serve_config *config, struct gs_token_key
     if (error == 0) {
         error = read_public_key(config, ret_keys, problem);
     }
+    for (uint32_t i = 0; error == 0 && i < ret_keys->auth.key_count; i++) {
+        warn_if_weak("a secret in JWT_KEYS_FILE",
+                     ret_keys->keys[i].algorithm == GS_JWT_HS256 ? ret_keys->keys[i].bytes : (struct gs_slice){0});
+    }
     if (error == 0) {
         error = read_secret(config, ret_keys, problem);
+    }
+    if (error == 0 && !config->auth_off && !config->is_development) {
+        warn_if_weak("the token secret", ret_keys->auth.secret);
     }
     return error == 0 ? read_denied(config, ret_keys, problem) : error;
 }

@@ -32,6 +32,7 @@
 enum { STEP_EVENTS_MAX = 256 /* limits the events of the commands in one step, so that a commit can start */ };
 
 int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    gs_timing_lap(command->timing, GS_TIMING_QUEUE);
     if (command->deadline_mono_ms != 0 && core->mono_ms >= command->deadline_mono_ms) {
         command->error = gs_command_shed(command);
         return gs_update_answer(update, command);

@@ -57,6 +57,7 @@ struct gs_core {
     struct gs_volatile *volatiles;
 
     /* These fields track clients' commands and peers' batches in progress (write/, waits/, turns/, receive/). */
+    struct gs_timing *timing; /* that of the write whose attempt is running, or NULL */
     struct gs_calls *calls;
     struct gs_spend *spend;
     struct gs_waits *waits;

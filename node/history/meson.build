@@ -8,6 +8,7 @@ past_lib = static_library(
     'expiry_outcome.c',
     'index_check.c',
     'locate.c',
+    'log_sample.c',
     'past_oldest.c',
     'past_record.c',
     'past_schema.c',

@@ -1,4 +1,5 @@
 #include "node/insight/feed.h"
+#include "gossip/peek.h"
 
 #include <globalstate/error.h>
 
@@ -214,6 +215,7 @@ static int see(struct gs_insight_feed *feed, const struct gs_record *record, con
     char region[GS_FEED_NAME_SIZE];
     int error = gs_batch_decode(head, &arena, &events);
     error = error != 0 ? error : gs_record_attach_sealed(record, events, head->count);
+    error = error != 0 ? error : gs_record_peek_detached(record, events, head->count);
     if (error == 0) {
         find_region(feed, &head->origin, region);
         const struct gs_insight_source source = {.region = region,

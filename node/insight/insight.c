@@ -1,5 +1,6 @@
 #include "node/insight/series.h"
 
+#include "gossip/peek.h"
 #include "node/model/event_types.h"
 
 #include <globalstate/error.h>
@@ -138,6 +139,7 @@ static void see_change(struct gs_insight *insight, const struct gs_event *event,
     memcpy(name + type_length + 1, change->aggregate_id.bytes, change->aggregate_id.length);
     struct gs_slice whole = gs_slice_make(name, type_length + 1 + change->aggregate_id.length);
     tally->changes++;
+    tally->log_bytes += gs_change_log_bytes(event, index);
     (void)gs_quantiles_add(&tally->bytes, memory, change->bytes);
     (void)gs_hottest_add(&tally->aggregates, memory, names->aggregates[index], whole, 1, change->bytes);
     (void)gs_distinct_add(&tally->aggregate_ids, memory, names->aggregates[index]);
@@ -201,6 +203,26 @@ void gs_insight_see(struct gs_insight *insight, const struct gs_event *events, u
         }
         (void)gs_anomalies_evaluate(insight->anomalies, event, &names, source->is_ours);
     }
+}
+
+uint64_t gs_insight_visit_types(struct gs_insight *insight, uint64_t now_ms,
+                                void (*visit)(void *context, struct gs_slice type, uint64_t changes,
+                                              uint64_t log_bytes),
+                                void *context) {
+    uint64_t begin_ms = gs_windows_begin(GS_WINDOW_DAY, now_ms);
+    begin_ms = insight->since_ms > begin_ms ? insight->since_ms : begin_ms;
+    begin_ms = insight->events.first_ms > begin_ms ? insight->events.first_ms : begin_ms;
+    for (size_t i = 0; i <= GS_INSIGHT_TYPES_MAX; i++) {
+        struct gs_type_series *type = insight->types[i];
+        for (size_t ours = 0; type != NULL && ours < 2; ours++) {
+            struct gs_change_tally tally = {0};
+            gs_windows_advance(&type->series.windows[ours], now_ms);
+            (void)gs_windows_gather(&type->series.windows[ours], GS_WINDOW_DAY, &tally); /* sums need no memory */
+            visit(context, gs_slice_make(type->name, strlen(type->name)), tally.changes, tally.log_bytes);
+            gs_change_tally.close(&tally, &insight->memory);
+        }
+    }
+    return now_ms > begin_ms ? now_ms - begin_ms : 0;
 }
 
 uint64_t gs_insight_anomalies(const struct gs_insight *insight) {

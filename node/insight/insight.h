@@ -83,6 +83,13 @@ struct gs_insight_query {
 int gs_insight_write_state(struct gs_insight *insight, const struct gs_insight_query *query, struct gs_buffer *out);
 int gs_insight_write_events(struct gs_insight *insight, const struct gs_insight_query *query, struct gs_buffer *out);
 
+/* Passes the changes of all regions in the last day to `visit`, in several parts for each type. The type is empty for
+ * those beyond GS_INSIGHT_TYPES_MAX. Returns the milliseconds that the counts cover. */
+uint64_t gs_insight_visit_types(struct gs_insight *insight, uint64_t now_ms,
+                                void (*visit)(void *context, struct gs_slice type, uint64_t changes,
+                                              uint64_t log_bytes),
+                                void *context);
+
 /* Returns the current memory use. */
 size_t gs_insight_bytes(const struct gs_insight *insight);
 

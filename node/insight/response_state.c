@@ -56,6 +56,7 @@ static void write_tally(struct gs_insight_response *response, const struct gs_ch
     struct gs_buffer *out = response->out;
     gs_json_uint(out, "changed", tally->changes);
     gs_insight_response_rate(response, "changesPerSecond", tally->changes);
+    gs_json_uint(out, "logBytes", tally->log_bytes);
     gs_json_object(out, "bytes");
     gs_insight_response_quantile(response, "p50", &tally->bytes, 50);
     gs_insight_response_quantile(response, "p90", &tally->bytes, 90);

@@ -6,6 +6,7 @@ static int merge_changes(void *tally, struct gs_memory *memory, const void *othe
     struct gs_change_tally *into = tally;
     const struct gs_change_tally *from = other;
     into->changes += from->changes;
+    into->log_bytes += from->log_bytes;
     int errors[] = {gs_quantiles_merge(&into->bytes, memory, &from->bytes),
                     gs_hottest_merge(&into->aggregates, memory, &from->aggregates),
                     gs_distinct_merge(&into->aggregate_ids, memory, &from->aggregate_ids),

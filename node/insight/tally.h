@@ -18,6 +18,7 @@ struct gs_tally_kind {
 /* The statistics of the changes to aggregates of one type in one time interval. */
 struct gs_change_tally {
     uint64_t changes;
+    uint64_t log_bytes;           /* The sum of gs_change_log_bytes. */
     struct gs_quantiles bytes;    /* The size of each change in the log. */
     struct gs_hottest aggregates; /* The most frequently changed aggregates. */
     struct gs_distinct aggregate_ids;

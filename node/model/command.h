@@ -31,6 +31,7 @@
 #include "node/model/commands/timers.h"
 #include "node/model/commands/wait.h"
 #include "node/model/commands/write.h"
+#include "node/model/timing.h"
 
 enum gs_command_kind {
     GS_COMMAND_WRITE,
@@ -67,6 +68,9 @@ struct gs_command {
     struct gs_slice player;
     struct gs_meter *meter; /* the budget that a read or write is charged to; borrowed, and may be NULL */
     int64_t held_bytes;     /* the size of the result's documents, as last reported to `meter` */
+
+    struct gs_timing *timing;   /* of the request, which the core continues; borrowed, and may be NULL */
+    struct gs_awaited *awaited; /* in the arena; NULL until a command with `timing` waits for another region */
 
     /* The longest time that the command may wait for other regions (node/core/waits). Writes and reads of the newest
      * state can wait. */

@@ -22,6 +22,7 @@ model_lib = static_library(
     'op_properties.c',
     'fed_commit.c',
     'priors.c',
+    'largest.c',
     'manifest.c',
     'note_kinds.c',
     'rewind_point.c',

@@ -87,6 +87,10 @@ struct gs_service {
     struct gs_access_log access_log;
     struct gs_failures *failures;     /* the recent failures of actions (actions/failures.h) */
     struct gs_rejections *rejections; /* the recent rejected calls of players (actions/rejections.h) */
+    struct gs_timings *timings;       /* this and the next three: diagnosis/ */
+    struct gs_timeline *timeline;
+    struct gs_storage *storage;
+    struct gs_reports *reports;
     void (*write_front_metrics)(void *context, struct gs_buffer *out); /* may be NULL */
     void *front_metrics_context;
 

@@ -61,6 +61,15 @@ struct gs_route {
     gs_step_fn handle; /* the route's handler, which runs after the query parameters were validated */
 };
 
+static inline bool gs_route_is_below(const struct gs_route *route, const char *prefix) {
+    return strncmp(route->path, prefix, strlen(prefix)) == 0;
+}
+
+/* True for the routes of state, events and actions, as opposed to those of monitoring and administration. */
+static inline bool gs_route_serves_game(const struct gs_route *route) {
+    return route->needs_current_state && !gs_route_is_below(route, "/analytics");
+}
+
 /* All routes. The first one that matches the path and the method handles a request. */
 extern const struct gs_route gs_routes[];
 extern const size_t gs_route_count;

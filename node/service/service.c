@@ -14,6 +14,10 @@
 #include "node/service/actions/rejections.h"
 #include "node/service/admin/development.h"
 #include "node/service/context.h"
+#include "node/service/diagnosis/reports.h"
+#include "node/service/diagnosis/storage.h"
+#include "node/service/diagnosis/timeline.h"
+#include "node/service/diagnosis/timing.h"
 #include "node/service/request/deadline.h"
 #include "node/service/request/encoding.h"
 #include "node/service/request/problem.h"
@@ -25,6 +29,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+enum { QUEUED_US = 1000 /* a request that takes less to reach the service has not waited */ };
 
 static int open_access(struct gs_service *service, const struct gs_service_config *config, struct gs_problem *problem) {
     uint8_t secret[16];
@@ -58,6 +64,11 @@ static int open_access(struct gs_service *service, const struct gs_service_confi
     return error != 0 ? error : gs_keyring_open(&service->keyring, &config->auth, problem);
 }
 
+int gs_service_check_access(const char *trusted_proxies, const char *cors_origins, struct gs_problem *problem) {
+    const int error = gs_trusted_proxies_parse(trusted_proxies, &(struct gs_trusted_proxies){0}, problem);
+    return error != 0 ? error : gs_cors_parse(cors_origins, &(struct gs_cors){0}, problem);
+}
+
 static int open_service(struct gs_service *service, const struct gs_service_config *config,
                         struct gs_problem *problem) {
     service->gateway = config->gateway;
@@ -85,16 +96,22 @@ static int open_service(struct gs_service *service, const struct gs_service_conf
     service->tickets = gs_tickets_new();
     service->failures = gs_failures_new();
     service->rejections = gs_rejections_new();
+    service->timings = gs_timings_new();
+    service->reports = gs_reports_new(service, config);
     service->queues = gs_queues_new(service->gateway, service->region);
     if (service->disk_pool == NULL || service->backtests == NULL || service->tickets == NULL ||
         service->queues == NULL || service->seasons == NULL || service->failures == NULL ||
-        service->rejections == NULL) {
+        service->rejections == NULL || service->timings == NULL || service->reports == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the service");
     }
     int error = gs_query_patterns_open(&service->query_patterns, problem);
     error = error != 0 ? error : open_access(service, config, problem);
     if (error == 0 && !config->auth.off && config->auth.provider_issuer != NULL) {
         error = gs_provider_new(&config->provider, &service->keyring, service->lease, &service->provider, problem);
+    }
+    if (error == 0 && ((service->timeline = gs_timeline_new(service)) == NULL ||
+                       (service->storage = gs_storage_new(config)) == NULL)) {
+        error = gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start the threads that measure the node");
     }
     /* This comes last: it makes a background thread wait for the core, whose loop may not be running yet. */
     if (error == 0 && config->retention != NULL) {
@@ -145,6 +162,10 @@ void gs_service_free(struct gs_service *service) {
     GS_ASSERT(atomic_load(&service->metrics.under_way) == 0);
     gs_service_stop(service);
     gs_disk_pool_free(service->disk_pool);
+    gs_timeline_free(service->timeline);
+    gs_storage_free(service->storage);
+    gs_timings_free(service->timings);
+    gs_reports_free(service->reports);
     gs_backtest_jobs_free(service->backtests);
     gs_seasons_free(service->seasons);
     gs_queues_free(service->queues);
@@ -241,6 +262,9 @@ static void finish(struct gs_request *request, int error) {
         gs_request_record_rejection(request);
     }
     gs_response_encode(request);
+    if (request->has_waited) {
+        gs_timing_lap(&request->timing, GS_TIMING_WORK);
+    }
     if (request->head.method != NULL) {
         gs_request_audit(request, request->response.status, request->fault.problem.code != 0 ? &request->fault : NULL);
     }
@@ -264,6 +288,9 @@ enum gs_request_status gs_service_submit(struct gs_service *service, struct gs_c
                                          struct gs_request *request, struct gs_completion completion) {
     GS_ASSERT(completion.wake != NULL);
     attach(service, caller, request);
+    request->timing.mark_us = request->begun_us;
+    gs_timing_lap(&request->timing, GS_TIMING_QUEUE);
+    request->has_waited = request->timing.us[GS_TIMING_QUEUE] >= QUEUED_US;
     gs_deadline_read(request);
     request->steps.completion = completion;
     atomic_fetch_add_explicit(&service->metrics.under_way, 1, memory_order_relaxed);
@@ -283,6 +310,8 @@ enum gs_request_status gs_service_resume_on_pool(struct gs_request *request) {
     if (request->budget.account != NULL) {
         gs_budget_resume(request);
     }
+    gs_timing_lap(&request->timing, request->steps.timing_kind);
+    gs_step_time_as(request, GS_TIMING_WORK);
     return report(request, gs_steps_run(request, gs_await_disk(request, NULL)));
 }
 
@@ -295,10 +324,18 @@ void gs_service_release(struct gs_request *request) {
     const bool is_listed = request->route != NULL && !gs_route_is_development(request->route);
     gs_metrics_count(&service->metrics, is_listed ? (size_t)(request->route - gs_routes) : GS_METRIC_ROUTES, status,
                      duration_us);
+    if (is_listed) {
+        gs_timings_count(service->timings, request, request->begun_us + duration_us);
+    }
     gs_access_log_write(&service->access_log, request, status, error != 0 ? gs_fault_info(error).name : NULL,
                         duration_us);
     detach(request);
     atomic_fetch_sub_explicit(&service->metrics.under_way, 1, memory_order_relaxed);
+}
+
+void gs_service_note_queued(struct gs_request *request) {
+    gs_timing_lap(&request->timing, request->steps.timing_kind);
+    request->steps.timing_kind = GS_TIMING_QUEUE;
 }
 
 void gs_service_cancel(struct gs_request *request) {

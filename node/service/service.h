@@ -9,6 +9,7 @@
 #ifndef GS_NODE_SERVICE_SERVICE_H
 #define GS_NODE_SERVICE_SERVICE_H
 
+#include "node/model/peer_reporter.h"
 #include "node/service/access/access_log.h"
 #include "node/service/access/caller.h"
 #include "node/service/request/request.h"
@@ -56,10 +57,13 @@ struct gs_service_config {
     struct gs_lease *lease;
     /* the grace period of a hand-over; the successor holds requests for up to this time plus GS_ROLE_HOLD_MS */
     uint32_t handover_grace_ms;
-    struct gs_audit *audit;                /* NULL: no audit log */
-    struct gs_finding_log *finding;        /* serves searches of the event history; NULL disables them */
-    const struct gs_script_calls *scripts; /* NULL: backtests run no Lua checks */
-    const struct gs_retention *retention;  /* how long the region retains events; NULL: indefinitely */
+    struct gs_audit *audit;                    /* NULL: no audit log */
+    struct gs_finding_log *finding;            /* serves searches of the event history; NULL disables them */
+    const struct gs_script_calls *scripts;     /* NULL: backtests run no Lua checks */
+    const struct gs_retention *retention;      /* how long the region retains events; NULL: indefinitely */
+    uint64_t audit_ms;                         /* how long it retains audit entries; 0: indefinitely */
+    const char *database_url, *data_directory; /* NULL: the storage is not measured */
+    const char *setup; /* the JSON of node/runtime/config/setup_report.h; NULL: the node reports no settings */
 };
 
 /* Creates the service. On failure, returns GS_EINVAL, GS_EIO or GS_ENOMEM, with a one-line message in `problem`. */
@@ -70,6 +74,12 @@ int gs_service_new(const struct gs_service_config *config, struct gs_service **r
 void gs_service_stop(struct gs_service *service);
 /* Ends every cancellable wait like gs_service_stop, but never blocks. Returns true if no request is in progress. */
 bool gs_service_drain(struct gs_service *service);
+/* Validates these two members of gs_service_config. Returns 0 or GS_EINVAL. */
+int gs_service_check_access(const char *trusted_proxies, const char *cors_origins, struct gs_problem *problem);
+/* Returns the functions that exchange reports with other regions. They are valid until the service is freed. */
+struct gs_peer_reporter gs_service_reporter(const struct gs_service *service);
+/* Tells the service that a request which needs its body now waits for the front, and not for the client. */
+void gs_service_note_queued(struct gs_request *request);
 /* All requests must have been released. NULL is allowed. */
 void gs_service_free(struct gs_service *service);
 

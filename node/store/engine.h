@@ -25,6 +25,7 @@ struct gs_lease_store;
 struct gs_note_walk;
 struct gs_restore_methods;
 struct gs_shared;
+struct gs_sizes;
 struct gs_state_table;
 struct gs_store;
 
@@ -97,6 +98,14 @@ struct gs_store_engine {
 
     /* Calls `warn` for each missing privilege or risky setting of an open store's server. NULL without a server. */
     void (*check_setup)(struct gs_store *store, void (*warn)(const char *text));
+
+    /* The same before a start, even without a store. It changes nothing, and returns an error if no node could use the
+     * server. The next two are also NULL without a server. */
+    int (*check_server)(const char *url, void (*warn)(const char *text), struct gs_problem *problem);
+    /* Checks the syntax without connecting. Returns 0, or GS_EINVAL with a problem that quotes nothing. */
+    int (*check_url)(const char *url, struct gs_problem *problem);
+    /* Adds the store's tables, on a connection of its own. */
+    int (*measure)(const char *url, struct gs_sizes *sizes);
 
     /* NULL (both) if the engine has only one layout (layout.h). Whether an open store has the compact one. */
     bool (*is_compact)(struct gs_store *store);

@@ -51,6 +51,9 @@ int gs_sqlite_strip_asides(const char *path, const struct gs_aside_removal *remo
 int gs_postgres_strip_asides(const char *url, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor,
                              struct gs_problem *problem);
 
+int gs_postgres_check_server(const char *url, void (*warn)(const char *text), struct gs_problem *problem);
+int gs_postgres_check_url(const char *url, struct gs_problem *problem);
+int gs_postgres_measure(const char *url, struct gs_sizes *sizes);
 void gs_postgres_check_setup(struct gs_store *store, void (*warn)(const char *text));
 bool gs_postgres_is_compact(struct gs_store *store);
 int gs_postgres_compact(const char *url, const struct gs_copy_progress *progress, struct gs_problem *problem);

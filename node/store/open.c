@@ -49,6 +49,9 @@ static const struct gs_store_engine engines[] = {
         .restore = &gs_postgres_restore,
         .conversion = &gs_postgres_conversion,
         .check_setup = gs_postgres_check_setup,
+        .check_server = gs_postgres_check_server,
+        .check_url = gs_postgres_check_url,
+        .measure = gs_postgres_measure,
         .is_compact = gs_postgres_is_compact,
         .compact = gs_postgres_compact,
     },
@@ -73,7 +76,7 @@ const struct gs_store_engine *gs_store_engine_of(const char *url, struct gs_prob
         }
     }
     /* Only the scheme is repeated: a URL may hold a password. */
-    int scheme_length = (int)strcspn(url, ":");
+    int scheme_length = (int)strspn(url, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+-._/");
     (void)gs_problem_set(problem, GS_EINVAL, NULL,
                          "a store URL must be sqlite:PATH, postgres://… or memory:, not %.*s:…",
                          scheme_length < 32 ? scheme_length : 32, url);

@@ -30,7 +30,7 @@ enabled=/etc/systemd/system/multi-user.target.wants/globalstate.service
 [[ -L $enabled ]] || fail "the installation did not enable the unit"
 rights=$(stat -c '%U:%G %a' /etc/globalstate)
 [[ $rights == 'root:globalstate 750' ]] || fail "/etc/globalstate: $rights"
-systemd-analyze verify --man=no globalstate.service globalstate-backup.{service,timer} >/package/log 2>&1 ||
+systemd-analyze verify --man=no globalstate{,-proxy}.service globalstate-backup.{service,timer} >/package/log 2>&1 ||
     fail "the unit: $(cat /package/log)"
 [[ ! -s /package/log ]] || fail "the unit: $(cat /package/log)"
 for unit in globalstate globalstate-backup; do

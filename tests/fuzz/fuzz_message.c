@@ -61,6 +61,9 @@ static void encode(const struct gs_message *message, struct gs_buffer *out) {
     case GS_MESSAGE_DISMISSAL:
         gs_message_write_dismissal(message->is_final, &message->vector, out);
         break;
+    case GS_MESSAGE_REPORT:
+        gs_message_write_report(message->report, out);
+        break;
     case GS_MESSAGE_LOST:
         gs_message_write_lost(message->lost, out);
         break;

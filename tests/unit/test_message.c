@@ -204,6 +204,9 @@ static struct gs_buffer make_message(int kind) {
         make_vector(&vector, 2);
         gs_message_write_dismissal(true, &vector, &out);
         break;
+    case GS_MESSAGE_REPORT:
+        gs_message_write_report(gs_slice_make("{}", 2), &out);
+        break;
     case GS_MESSAGE_LOST:
         gs_message_write_lost(gs_slice_make("body", 4), &out);
         break;
@@ -303,6 +306,9 @@ static void write_again(const struct gs_message *message, struct gs_buffer *out)
         return;
     case GS_MESSAGE_DISMISSAL:
         gs_message_write_dismissal(message->is_final, &message->vector, out);
+        return;
+    case GS_MESSAGE_REPORT:
+        gs_message_write_report(message->report, out);
         return;
     case GS_MESSAGE_LOST:
         gs_message_write_lost(message->lost, out);

@@ -15,6 +15,11 @@ enum { MESSAGE_MAX = 1024, REGION_MAX = 64 };
 
 static char own_region[REGION_MAX + 1];
 static int own_shard = -1;
+static bool (*own_filter)(enum gs_log_level level, const char *event, const char *message);
+
+void gs_log_set_filter(bool (*filter)(enum gs_log_level level, const char *event, const char *message)) {
+    own_filter = filter;
+}
 
 void gs_log_identify(const char *region, int shard) {
     (void)snprintf(own_region, sizeof own_region, "%s", region != NULL ? region : "");
@@ -56,7 +61,8 @@ void gs_log_write(struct gs_buffer *line) {
 }
 
 /* A path may hold any bytes, and a message may have been cut in the middle of a character; JSON is UTF-8. */
-static void mend(char *message, size_t length) {
+void gs_log_mend(char *message) {
+    const size_t length = strlen(message);
     bool valid = gs_utf8_valid(message, length);
     for (size_t i = 0; i < length && !valid; i++) {
         message[i] = (unsigned char)message[i] < 0x80 ? message[i] : '?';
@@ -70,7 +76,7 @@ void gs_log(enum gs_log_level level, const char *event, const char *format, ...)
     int length = vsnprintf(message, sizeof message, format, arguments);
     va_end(arguments);
     struct gs_buffer line = {0};
-    if (length < 0) {
+    if (length < 0 || (own_filter != NULL && !own_filter(level, event, message))) {
         return;
     }
     if (gs_output_is_terminal()) {
@@ -79,7 +85,7 @@ void gs_log(enum gs_log_level level, const char *event, const char *format, ...)
         append_identity(&line);
     } else {
         gs_log_begin(level, event, &line);
-        mend(message, strlen(message));
+        gs_log_mend(message);
         gs_json_text(&line, "message", message);
         gs_json_end_object(&line);
     }

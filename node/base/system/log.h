@@ -10,6 +10,8 @@
 
 #include <globalstate/memory.h>
 
+#include <stdbool.h>
+
 enum gs_log_level { GS_LOG_INFO, GS_LOG_WARNING, GS_LOG_ERROR };
 
 /* Sets the region and the shard that all later lines name. The name is copied. NULL omits the region, and a negative
@@ -21,6 +23,12 @@ void gs_log_identify(const char *region, int shard);
 __attribute__((format(printf, 3, 4)))
 #endif
 void gs_log(enum gs_log_level level, const char *event, const char *format, ...);
+
+/* Shows each later message of gs_log to `filter`, and logs it only if that returns true. Call this before any other
+ * thread starts. */
+void gs_log_set_filter(bool (*filter)(enum gs_log_level level, const char *event, const char *message));
+/* Replaces the bytes outside ASCII if the message is not UTF-8. */
+void gs_log_mend(char *message);
 
 /* For lines with members of their own: gs_log_begin opens the object and writes the members that precede "message"
  * above. gs_log_write adds a newline and writes the line. Such lines are the first to be dropped. */

@@ -139,7 +139,9 @@ static int invoke(struct gs_action_run *run, struct gs_script_pause *pause, stru
         }
         call->revision = gs_slice_make(copy, length);
     }
+    gs_timing_lap(run->core->timing, GS_TIMING_WORK);
     error = run->core->config.scripts->run_action(action->script, &input, outcome, problem);
+    gs_timing_lap(run->core->timing, GS_TIMING_LUA);
     call->steps += outcome->steps;
     if (outcome->has_drawn) {
         gs_draws_note(run->command);

@@ -288,6 +288,9 @@ static void count_missing(struct gathering *gathering, const struct home *home, 
         gathering->watched_name = name;
         gathering->watched = (struct gs_wait_watched){write, change, mark_of(gathering->core, home)};
     }
+    if (home->holder != NULL && gathering->missing == 0) {
+        gs_waits_note_holder(gathering->command, home->type, home->id, home->holder->region);
+    }
     gathering->missing++;
     if (home->patience_mono_ms > gathering->core->mono_ms && home->patience_mono_ms < gathering->look_mono_ms) {
         gathering->look_mono_ms = home->patience_mono_ms;

@@ -136,6 +136,10 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
     if (able && core->mono_ms >= newest->ask_mono_ms) {
         *ret_error = ask(core, command, peer, update);
     }
+    if (home != NULL) {
+        const struct gs_read_key *key = command->request.read.keys;
+        gs_waits_note_holder(command, key->aggregate_type, key->aggregate_id, home->region);
+    }
     gs_gate_wait(command, GS_WAIT_NEWEST, silent_mono_ms);
     gs_waits_add(core, command, update);
     return true;

@@ -404,6 +404,7 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
     case GS_MESSAGE_PROBE:
         return gs_probes_asked(core, peer, message, update);
     case GS_MESSAGE_PACKET: /* receive_packet has taken it */
+    case GS_MESSAGE_REPORT: /* the runtime takes it */
     case GS_MESSAGE_PACKED: /* decoded as batches */
         break;
     case GS_MESSAGE_CREDIT:

@@ -344,9 +344,11 @@ int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, c
                                              .region = gs_slice_make(region, strlen(region)),
                                              .detached = target->write->detached,
                                              .steps = &core->rules->check_steps};
+    gs_timing_lap(core->timing, GS_TIMING_WORK);
     int error = rules->script == NULL
                     ? gs_problem_set(&cause, GS_ECHECK, "", "the check does not compile")
                     : gs_check_run(core->config.scripts, rules->script, &check_case, violations, &cause);
+    gs_timing_lap(core->timing, GS_TIMING_LUA);
     if (error == GS_ECHECK && problem != NULL) {
         core->stats.checks_failed++;
         gs_problem_set(problem, error, "", "the check of \"%.*s\" failed: %s", (int)change->aggregate_type.length,

@@ -1,4 +1,5 @@
 #include "node/base/assertion.h"
+#include "node/base/items.h"
 #include "node/base/order.h"
 #include "node/core/closing/failover.h"
 #include "node/core/cold/cold.h"
@@ -18,6 +19,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
 #include "node/core/volatile/volatile.h"
+#include "node/model/internal_types.h"
 #include "node/model/render/document.h"
 #include "node/model/view.h"
 
@@ -400,13 +402,42 @@ static int add_types(struct gs_command *command, const struct gs_order *listed, 
     return 0;
 }
 
+static int add_diagnosis(const struct gs_core *core, struct gs_command *command) {
+    static const char prefix[] = GS_SCHEMA_TYPE "/";
+    const size_t length = sizeof prefix - 1;
+    struct gs_list_result *result = &command->result.list;
+    struct gs_order_place place;
+    const struct gs_table_entry *entry = gs_order_after(&core->cells.listed, gs_slice_make(prefix, length), &place);
+    for (; entry != NULL && entry->key.length > length && memcmp(entry->key.bytes, prefix, length) == 0;
+         entry = gs_order_after(&core->cells.listed, entry->key, &place)) {
+        const void *type = gs_arena_copy(&command->arena, entry->key.bytes + length, entry->key.length - length);
+        result->has_more_types = result->has_more_types || type == NULL || result->type_count == GS_TYPES_MAX;
+        if (result->has_more_types) {
+            break;
+        }
+        result->types[result->type_count++] = (struct gs_type_count){.type = {type, entry->key.length - length}};
+    }
+    result->largest = gs_arena_copy(&command->arena, &core->cells.largest, sizeof core->cells.largest);
+    for (size_t i = 0; result->largest != NULL && i < GS_LARGEST_MAX; i++) {
+        struct gs_large *item = &result->largest->items[i];
+        const char *id = item->name + strcspn(item->name, "/");
+        const struct gs_cell *cell =
+            item->bytes > 0
+                ? gs_cell_find(core, gs_slice_make(item->name, (size_t)(id - item->name)), gs_characters_of(id + 1))
+                : NULL;
+        item->bytes = cell != NULL && cell->listed ? item->bytes : 0;
+    }
+    return result->largest != NULL ? 0 : GS_ENOMEM;
+}
+
 static int list_types(const struct gs_core *core, struct gs_command *command) {
     command->result.list.types = gs_arena_alloc(&command->arena, GS_TYPES_MAX * sizeof *command->result.list.types);
     if (command->result.list.types == NULL) {
         return GS_ENOMEM;
     }
     int error = add_types(command, &core->cells.listed, false);
-    return error != 0 ? error : add_types(command, gs_volatile_listed(core), true);
+    error = error != 0 ? error : add_types(command, gs_volatile_listed(core), true);
+    return error == 0 && command->request.list.is_diagnosis ? add_diagnosis(core, command) : error;
 }
 
 int gs_list_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {

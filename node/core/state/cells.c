@@ -7,6 +7,7 @@
 #include "node/core/replica.h"
 #include "node/core/state/foreign.h"
 #include "node/core/state/foreign_record.h"
+#include "node/model/internal_types.h"
 #include "node/model/view.h"
 
 #include <globalstate/parts.h>
@@ -109,6 +110,9 @@ void gs_cell_recount(struct gs_core *core, struct gs_cell *cell) {
     size_t bytes = gs_aggregate_bytes(cell->aggregate);
     core->stats.aggregate_bytes = core->stats.aggregate_bytes - cell->warm->counted_bytes + bytes;
     cell->warm->counted_bytes = bytes;
+    if ((bytes > core->cells.largest.least_bytes || cell->may_be_largest) && !gs_name_is_reserved(gs_cell_type(cell))) {
+        cell->may_be_largest = gs_largest_note(&core->cells.largest, cell->entry.hash, cell->entry.key, bytes);
+    }
     if (cell->warm->recent.queue != 0) {
         gs_cold_resize(core, cell, bytes);
     }

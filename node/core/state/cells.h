@@ -7,6 +7,7 @@
 #include "node/base/order.h"
 #include "node/base/table.h"
 #include "node/model/keep.h"
+#include "node/model/largest.h"
 #include "node/model/view.h"
 
 #include <globalstate/aggregate.h>
@@ -113,6 +114,7 @@ struct gs_cell {
     bool follow_queued : 1;
     /* The region in `spender` is known to hold the aggregate's home record, which lets it draw the grants. */
     bool spender_holds : 1;
+    bool may_be_largest : 1; /* false if the aggregate has no place in gs_cells.largest */
     char name[];
 };
 
@@ -164,6 +166,7 @@ struct gs_cells {
     struct gs_cell *shown_oldest; /* the list of cells that cache a view */
     struct gs_cell *shown_newest;
     size_t shown_bytes;
+    struct gs_largest largest;
     struct gs_packer packer;
     uint64_t packed_mono_ms;    /* when the queue of aggregates to pack (packing.h) was last empty */
     bool names_changed;         /* cached views contain outdated names of origins, fields or owner regions */

@@ -122,10 +122,27 @@ static const struct gs_head *find_awaited(const struct gs_core *core, const stru
     return NULL;
 }
 
+static void note_lacking_regions(const struct gs_core *core, struct gs_command *command) {
+    struct gs_awaited *awaited = gs_waits_awaited(command);
+    uint32_t count = 1;
+    for (uint32_t i = 0; awaited != NULL && i < core->config.trust->count && count < GS_AWAITED_REGIONS_MAX; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        if (gs_stable_counts(core, trusted) && !has_all(core, &trusted->key, &command->wait.needed)) {
+            memcpy(awaited->regions[count++], trusted->region, sizeof trusted->region);
+        }
+    }
+    while (awaited != NULL && count < GS_AWAITED_REGIONS_MAX) {
+        awaited->regions[count++][0] = '\0';
+    }
+}
+
 /* Takes the command, and responds to it or makes it wait. */
 static int retry(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT(command->kind == GS_COMMAND_WRITE && command->request.write.stored_in > 1);
     uint32_t count = count_regions(core, &command->wait.needed);
+    if (count < command->request.write.stored_in) {
+        note_lacking_regions(core, command);
+    }
     if (count < command->request.write.stored_in && core->mono_ms < command->progress.write.until_mono_ms &&
         gs_confirmations_add(core, command, find_awaited(core, command), update)) {
         const bool needs_own = gs_vector_find(&command->wait.needed, &core->origins.self->origin) != NULL;

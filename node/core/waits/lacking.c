@@ -334,7 +334,7 @@ static int64_t count_missing(const struct gs_core *core, const struct counter *c
     return missing;
 }
 
-static int ask(struct gs_core *core, const struct gs_command *command, const struct counter *counter,
+static int ask(struct gs_core *core, struct gs_command *command, const struct counter *counter,
                struct gs_update *update) {
     struct gs_rights_question question = {.asker = core->origins.self->origin,
                                           .type = counter->type,
@@ -357,6 +357,7 @@ static int ask(struct gs_core *core, const struct gs_command *command, const str
         question.given =
             gs_aggregate_rights_given(cell->aggregate, &counter->path, &source->origin->origin, &question.asker);
         missing -= question.by;
+        gs_waits_note_holder(command, counter->type, counter->id, source->origin->region);
         gs_message_write_rights(&question, &message);
         error = gs_relay_ask(core, peer, GS_LANE_CONTROL, &message, update);
     }
@@ -371,10 +372,12 @@ static void announce_origin(struct gs_core *core) {
     }
 }
 
-static int ask_for_decision(struct gs_core *core, const struct gs_command *command, const struct counter *counter,
+static int ask_for_decision(struct gs_core *core, struct gs_command *command, const struct counter *counter,
                             struct gs_update *update) {
     if (!counter->keeper.draws) {
         gs_keepers_want(core);
+    } else {
+        gs_waits_note_holder(command, counter->type, counter->id, counter->keeper.origin->region);
     }
     return is_agreeing(core, &counter->keeper) ? 0
                                                : gs_follow_ask(core, counter->type, counter->id, &counter->keeper,

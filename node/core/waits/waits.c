@@ -7,8 +7,10 @@
 #include "node/core/waits/private.h"
 #include "node/model/op_properties.h"
 
-#define LINE_OF(reason, label, line) [reason] = (line),
+#define LINE_OF(reason, label, line, timing) [reason] = (line),
 static const enum gs_line line_of[] = {GS_WAIT_REASONS(LINE_OF)};
+#define TIMING_OF(reason, label, line, timing) [reason] = (timing),
+static const enum gs_timing_kind timing_of[] = {GS_WAIT_REASONS(TIMING_OF)};
 
 bool gs_waits_may(const struct gs_core *core, const struct gs_command *command) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
@@ -36,6 +38,7 @@ static inline void insert(struct gs_core *core, struct gs_command *command, bool
     *(wait->newer != NULL ? &wait->newer->wait.older : &line->newest) = command;
     line->due_mono_ms = earlier(line->count++ > 0 ? line->due_mono_ms : UINT64_MAX, wait->deadline_mono_ms);
     core->stats.waiting[wait->reason]++;
+    gs_timing_lap(command->timing, GS_TIMING_WORK);
 }
 
 void gs_waits_remove(struct gs_core *core, struct gs_command *command) {
@@ -47,6 +50,22 @@ void gs_waits_remove(struct gs_core *core, struct gs_command *command) {
     *(wait->newer != NULL ? &wait->newer->wait.older : &line->newest) = wait->older;
     line->count--;
     core->stats.waiting[wait->reason]--;
+    gs_timing_lap(command->timing, timing_of[wait->reason]);
+}
+
+struct gs_awaited *gs_waits_awaited(struct gs_command *command) {
+    if (command->timing != NULL && command->awaited == NULL) {
+        command->awaited = gs_arena_copy(&command->arena, &(struct gs_awaited){0}, sizeof *command->awaited);
+    }
+    return command->awaited;
+}
+
+void gs_waits_note_holder(struct gs_command *command, struct gs_slice type, struct gs_slice id, const char *region) {
+    struct gs_awaited *awaited = gs_waits_awaited(command);
+    if (awaited != NULL && gs_id_valid(type) && gs_id_valid(id)) {
+        gs_aggregate_name_format(type, id, awaited->aggregate);
+        memcpy(awaited->regions[0], region, strlen(region) + 1);
+    }
 }
 
 void gs_waits_add(struct gs_core *core, struct gs_command *command, struct gs_update *update) {

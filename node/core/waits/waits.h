@@ -81,6 +81,10 @@ void gs_waits_abandon(struct gs_core *core, struct gs_command *command, int erro
 void gs_waits_fail(struct gs_core *core, enum gs_line line, int error, struct gs_update *update);
 /* Rejects the commands that have no time left (deadlines.h). Returns 0. */
 int gs_waits_shed(struct gs_core *core, struct gs_update *update);
+/* Returns the record of what a request awaits, or NULL if the command has no timing or memory is lacking. */
+struct gs_awaited *gs_waits_awaited(struct gs_command *command);
+/* Records that the command waits for an aggregate's home or rights, which `region` holds. */
+void gs_waits_note_holder(struct gs_command *command, struct gs_slice type, struct gs_slice id, const char *region);
 uint64_t gs_waits_deadline(const struct gs_core *core);
 /* Call for each applied delta, because it may unblock a waiting command. */
 void gs_waits_notice(struct gs_core *core, const struct gs_delta *delta);

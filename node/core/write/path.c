@@ -573,7 +573,10 @@ int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs
     const bool had_priority = command->progress.write.in_line;
     const uint32_t next = command->progress.write.next;
     gs_timer_crashes_begin_work(core, command);
+    struct gs_timing *outer = core->timing;
+    core->timing = command->timing;
     const int error = gs_metering_run(core, command, update, run_attempt);
+    core->timing = outer;
     gs_work_end_action();
     if (had_priority &&
         (!command->progress.write.in_line || !command->wait.is_queued || command->progress.write.next != next)) {

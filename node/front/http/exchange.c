@@ -55,6 +55,9 @@ static bool acquire_slot(struct gs_http_exchange *exchange) {
         exchange->has_slot = true;
         connection->suspended =
             !gs_slots_acquire(&connection->loop->server->slots, &exchange->slot_wait, &connection->wake_up);
+        if (connection->suspended && exchange->is_submitted) {
+            gs_service_note_queued(&exchange->request);
+        }
     }
     return !connection->suspended;
 }

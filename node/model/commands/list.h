@@ -2,6 +2,7 @@
 #ifndef GS_NODE_MODEL_COMMANDS_LIST_H
 #define GS_NODE_MODEL_COMMANDS_LIST_H
 
+#include "node/model/largest.h"
 #include "node/model/view.h"
 
 enum { GS_TYPES_MAX = 1000 };
@@ -20,6 +21,8 @@ struct gs_list_request {
     /* return only the number of aggregates; if `type` is empty, count all types except the internal ones */
     bool count_only;
     bool types_only; /* return only the list of aggregate types, without the internal ones */
+    /* with `types_only`: also list each type that has a schema, with 0 aggregates, and return `largest` */
+    bool is_diagnosis;
 };
 
 struct gs_type_count {
@@ -37,6 +40,7 @@ struct gs_list_result {
     struct gs_type_count *types; /* at most GS_TYPES_MAX types, each with its number of aggregates */
     uint32_t type_count;
     bool has_more_types;
+    struct gs_largest *largest; /* the `bytes` of aggregates that no longer exist are 0 */
 };
 
 #endif

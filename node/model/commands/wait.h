@@ -4,25 +4,26 @@
 
 #include "gossip/vector.h"
 
-/* X(reason, its label in the metrics, its line in the queue). node/core/write/README.md describes them. */
-#define GS_WAIT_REASONS(X)                             \
-    X(GS_WAIT_BACKLOG, "backlog", GS_LINE_BACKLOG)     \
-    X(GS_WAIT_LOAD, "load", GS_LINE_LOCAL)             \
-    X(GS_WAIT_YIELD, "yield", GS_LINE_LOCAL)           \
-    X(GS_WAIT_EXPIRY, "expiry", GS_LINE_LOCAL)         \
-    X(GS_WAIT_DUPLICATE, "duplicate", GS_LINE_REGIONS) \
-    X(GS_WAIT_DRAW, "draw", GS_LINE_REGIONS)           \
-    X(GS_WAIT_ROLLBACK, "rollback", GS_LINE_REGIONS)   \
-    X(GS_WAIT_EVENTS, "events", GS_LINE_REGIONS)       \
-    X(GS_WAIT_HOMES, "homes", GS_LINE_REGIONS)         \
-    X(GS_WAIT_RIGHTS, "rights", GS_LINE_REGIONS)       \
-    X(GS_WAIT_NEWEST, "newest", GS_LINE_REGIONS)       \
-    X(GS_WAIT_STORED_IN, "stored_in", GS_LINE_STORED)  \
-    X(GS_WAIT_COMMIT, "commit", GS_LINE_COMMIT)        \
-    X(GS_WAIT_DIGEST, "digest", GS_LINE_DIGEST)        \
-    X(GS_WAIT_QUERY, "query", GS_LINE_QUERY)
+/* X(reason, its label in the metrics, its line in the queue, its kind in a request's timing).
+ * node/core/write/README.md describes them. */
+#define GS_WAIT_REASONS(X)                                               \
+    X(GS_WAIT_BACKLOG, "backlog", GS_LINE_BACKLOG, GS_TIMING_QUEUE)      \
+    X(GS_WAIT_LOAD, "load", GS_LINE_LOCAL, GS_TIMING_LOAD)               \
+    X(GS_WAIT_YIELD, "yield", GS_LINE_LOCAL, GS_TIMING_QUEUE)            \
+    X(GS_WAIT_EXPIRY, "expiry", GS_LINE_LOCAL, GS_TIMING_REGIONS)        \
+    X(GS_WAIT_DUPLICATE, "duplicate", GS_LINE_REGIONS, GS_TIMING_QUEUE)  \
+    X(GS_WAIT_DRAW, "draw", GS_LINE_REGIONS, GS_TIMING_QUEUE)            \
+    X(GS_WAIT_ROLLBACK, "rollback", GS_LINE_REGIONS, GS_TIMING_REGIONS)  \
+    X(GS_WAIT_EVENTS, "events", GS_LINE_REGIONS, GS_TIMING_REGIONS)      \
+    X(GS_WAIT_HOMES, "homes", GS_LINE_REGIONS, GS_TIMING_HOME)           \
+    X(GS_WAIT_RIGHTS, "rights", GS_LINE_REGIONS, GS_TIMING_RIGHTS)       \
+    X(GS_WAIT_NEWEST, "newest", GS_LINE_REGIONS, GS_TIMING_HOME)         \
+    X(GS_WAIT_STORED_IN, "stored_in", GS_LINE_STORED, GS_TIMING_REGIONS) \
+    X(GS_WAIT_COMMIT, "commit", GS_LINE_COMMIT, GS_TIMING_COMMIT)        \
+    X(GS_WAIT_DIGEST, "digest", GS_LINE_DIGEST, GS_TIMING_WORK)          \
+    X(GS_WAIT_QUERY, "query", GS_LINE_QUERY, GS_TIMING_WORK)
 
-#define GS_WAIT_ENUMERATOR(reason, label, line) reason,
+#define GS_WAIT_ENUMERATOR(reason, label, line, timing) reason,
 enum gs_wait_reason { GS_WAIT_REASONS(GS_WAIT_ENUMERATOR) GS_WAIT_REASON_COUNT };
 
 struct gs_wait {

@@ -29,6 +29,7 @@ enum setting {
     STREAM_ADDR,
     GOSSIP_ADDR,
     ADVERTISE_ADDR,
+    PUBLIC_URL,
     LOCATION,
     REGION,
     CLUSTER,
@@ -137,6 +138,8 @@ static const struct {
     [ADVERTISE_ADDR] = {"GS_ADVERTISE_ADDR", "advertise-addr", "",
                         "HOST:PORT list at which peers can reach GOSSIP_ADDR, or off (default: its host, or this "
                         "machine's first address)"},
+    [PUBLIC_URL] = {"GS_PUBLIC_URL", "public-url", NULL,
+                    "URL at which clients reach this region, for `globalstate doctor --probe`"},
     [LOCATION] = {"GS_LOCATION", "location", "",
                   "latitude, longitude and place for the dashboard's map: `53.3,-6.3 Dublin`"},
     [REGION] = {"GS_REGION", "region", NULL, "region name, as in the trust file (required in a cluster)"},
@@ -669,6 +672,13 @@ static int read_http(const char *values[SETTING_COUNT], struct gs_serve_config *
         error = gs_problem_set(problem, GS_EINVAL, settings[PURGE_URL].name,
                                "must be a URL such as http://127.0.0.1:6083/purge");
     }
+    config->public_url = is_set(values, PUBLIC_URL) ? values[PUBLIC_URL] : NULL;
+    if (error == 0 && config->public_url != NULL &&
+        (!gs_url_is_http(config->public_url) || strchr(config->public_url, '@') != NULL ||
+         !gs_utf8_valid(config->public_url, strlen(config->public_url)))) {
+        error = gs_problem_set(problem, GS_EINVAL, settings[PUBLIC_URL].name,
+                               "must be a URL without a password, such as https://eu-west.example.com");
+    }
     config->purge_header = values[PURGE_HEADER];
     if (error == 0 && config->purge_header != NULL && !is_header_line(config->purge_header)) { /* it may be a secret */
         error = gs_problem_set(problem, GS_EINVAL, settings[PURGE_HEADER].name, "must be one line, NAME: VALUE");
@@ -1181,6 +1191,7 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     config.server_addr = values[SERVER_ADDR];
     config.stream_addr = values[STREAM_ADDR];
     config.gossip_addr = values[GOSSIP_ADDR];
+    config.has_default_gossip_addr = !is_given(values, GOSSIP_ADDR);
     config.advertise_addr = values[ADVERTISE_ADDR];
     config.location = values[LOCATION];
     config.timeline = values[TIMELINE];

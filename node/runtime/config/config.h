@@ -42,6 +42,8 @@ struct gs_serve_config {
     const char *server_addr;
     const char *stream_addr; /* "off": none; "": port 8088 beside server_addr */
     const char *gossip_addr;
+    bool has_default_gossip_addr;
+    const char *public_url;     /* NULL: none */
     const char *advertise_addr; /* "": derived from gossip_addr */
     const char *location;       /* "": it does not say */
     const char *seeds[GS_SEEDS_MAX];

@@ -374,6 +374,7 @@ void gs_gateway_answer(struct gs_gateway *gateway, struct gs_command *command) {
         atomic_fetch_add(&gateway->reads_from[command->result.read.level & 3], command->request.read.count);
     }
     gs_gateway_leave(gateway, command);
+    gs_timing_lap(command->timing, GS_TIMING_WORK);
     call->done(call->context);
 }
 

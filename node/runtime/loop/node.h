@@ -16,6 +16,7 @@
 #include "node/core/core.h"
 #include "node/model/call_observer.h"
 #include "node/model/payer.h"
+#include "node/model/peer_reporter.h"
 #include "node/runtime/gateway/gateway.h"
 
 #include <uv.h>
@@ -90,6 +91,8 @@ void gs_node_end_waits(struct gs_node *node);
 void gs_node_set_payer(struct gs_node *node, struct gs_payer payer);
 /* Reports calls of actions to `observer` until gs_node_shut. Call it on the loop's thread. */
 void gs_node_set_observer(struct gs_node *node, struct gs_call_observer observer);
+/* Exchanges reports with the linked regions until gs_node_shut. Call it on the loop's thread. */
+void gs_node_set_reporter(struct gs_node *node, struct gs_peer_reporter reporter);
 /* Lends the search index, which may be NULL, until the node has closed. Call it before the loop runs. */
 void gs_node_set_finder(struct gs_node *node, struct gs_finder *finder);
 /* Returns the controls of a development node, which are valid until gs_node_stop, or NULL for any other node. */

@@ -144,6 +144,8 @@ struct gs_node {
         bool is_linked;       /* the transport is not paused */
     } standby;
     uint64_t links[GS_CORE_PEERS_MAX]; /* that are up */
+    char link_regions[GS_CORE_PEERS_MAX][GS_REGION_NAME_MAX + 1];
+    struct gs_peer_reporter reporter;
     uint32_t link_count;
     uint32_t closing; /* parts other than the transport that are not closed yet */
     void (*closed)(void *context);
@@ -176,6 +178,8 @@ void gs_node_transport_closed(void *context);
 
 /* node_links.c */
 int gs_node_start_transport(struct gs_node *node, struct gs_problem *problem);
+void gs_node_ask_reports(struct gs_node *node, const struct gs_node_status *status);
+void gs_node_hear_report(struct gs_node *node, uint64_t link_id, struct gs_slice bytes);
 void gs_node_drop_links(struct gs_node *node);
 
 /* node_store.c */

@@ -220,6 +220,7 @@ void gs_node_set_finder(struct gs_node *node, struct gs_finder *finder) {
 void gs_node_shut(struct gs_node *node) {
     node->observer = (struct gs_call_observer){0};
     node->payer = (struct gs_payer){0};
+    node->reporter = (struct gs_peer_reporter){0};
     gs_gateway_shut(node->gateway);
     gs_node_end_waits(node);
 }

@@ -4,16 +4,17 @@
 #include "node/runtime/loop/advertise.h"
 #include "node/runtime/loop/node_impl.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static void on_peer_up(void *context, uint64_t link_id, const gs_public_key *key, const char *region) {
     struct gs_core_event event = {.type = GS_CORE_PEER_UP, .peer = {.peer = link_id, .key = *key}};
     struct gs_node *node = context;
-    (void)region;
     if (node->link_count == GS_CORE_PEERS_MAX || !gs_node_may_link(node)) {
         (void)gs_transport_drop(node->transport, link_id);
         return;
     }
+    (void)snprintf(node->link_regions[node->link_count], sizeof node->link_regions[0], "%s", region);
     node->links[node->link_count++] = link_id;
     char address[GS_TRANSPORT_ADDRESS_MAX + 1];
     gs_transport_address(node->transport, link_id, address);
@@ -24,6 +25,10 @@ static void on_peer_up(void *context, uint64_t link_id, const gs_public_key *key
 static void on_message(void *context, uint64_t link_id, struct gs_slice message) {
     struct gs_node *node = context;
     if (!gs_node_may_link(node)) {
+        return;
+    }
+    if (gs_message_is_report(message)) {
+        gs_node_hear_report(node, link_id, message);
         return;
     }
     if (gs_recovery_is_in(node->recovery, GS_PHASE_EVACUATING)) {
@@ -42,6 +47,7 @@ static void on_peer_down(void *context, uint64_t link_id, int error) {
     for (uint32_t i = 0; i < node->link_count; i++) {
         if (node->links[i] == link_id) {
             node->links[i] = node->links[--node->link_count];
+            memmove(node->link_regions[i], node->link_regions[node->link_count], sizeof node->link_regions[i]);
         }
     }
     if (node->evacuator != NULL) {

@@ -98,6 +98,7 @@ void gs_node_on_status(uv_timer_t *timer) {
         gs_troubles_look(node, &status);
     }
     gs_gateway_set_status(node->gateway, &status);
+    gs_node_ask_reports(node, &status);
     gs_node_follow_status(node, &status);
     gs_node_look_after_log(node);
     if (status.store_ok && node->store != NULL && node->core != NULL && !gs_recovery_is_ending(node->recovery)) {

@@ -404,6 +404,10 @@ void gs_troubles_look(struct gs_node *node, struct gs_node_status *status) {
     add_jobs(&looking, status);
     add_switches(&looking);
     add_overload(&looking, status);
+    if (node->reporter.list_notices != NULL) {
+        looking.count += node->reporter.list_notices(node->reporter.context, looking.now + looking.count,
+                                                     GS_TROUBLES_MAX - looking.count);
+    }
     status->trouble_count = 0;
     for (uint32_t i = 0; i < looking.count; i++) {
         struct gs_trouble *trouble = &looking.now[i];

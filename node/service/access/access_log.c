@@ -76,6 +76,9 @@ static void write_line(const struct gs_request *request, int status, const char 
         gs_json_uint(out, "omitted", omitted);
     }
     gs_json_decimal(out, "ms", (double)duration_us / 1000, 3);
+    if (request->has_waited) {
+        gs_timing_write_json(request->timing.us, out);
+    }
     gs_json_end_object(out);
 }
 

@@ -103,6 +103,7 @@ static int check_gate(struct gs_request *request, struct gs_response *response, 
         error = atomic_fetch_add(wait->waiters, 1) >= gs_request_waits_max(request) ? GS_EOVERLOADED : error;
     }
     if (waits && error == GS_EBUSY) {
+        gs_step_time_as(request, GS_TIMING_CAUSAL);
         return gs_await_signal(request, gs_causal_gate_signal(gate), seen, wait->deadline_ms, check_gate);
     }
     leave(wait);

@@ -36,6 +36,7 @@ static int await_catch_up(struct gs_request *request, struct gs_response *respon
         request->only_replays = since_ms != 0 && gs_retry_is_possible(request) && !gs_gateway_is_recovering(gateway);
         return request->only_replays ? 0 : gs_readiness_check(request, fault);
     }
+    gs_step_time_as(request, GS_TIMING_QUEUE);
     return gs_await_signal(request, signal, seen, deadline_ms, await_catch_up);
 }
 

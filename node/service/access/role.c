@@ -29,6 +29,7 @@ static int await_activation(struct gs_request *request, struct gs_response *resp
     if (role == GS_ROLE_STANDBY || request->woken == GS_WAKE_STOPPING || gs_mono_ms() >= deadline_ms) {
         return gs_fault_set(fault, GS_ESTANDBY);
     }
+    gs_step_time_as(request, GS_TIMING_QUEUE);
     return gs_await_signal(request, signal, seen, deadline_ms, await_activation);
 }
 

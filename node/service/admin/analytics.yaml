@@ -72,7 +72,7 @@ AnalyticsFrom:
 StateAnalytics:
   type: object
   additionalProperties: false
-  required: [window, scope, from, type, aggregates, changed, changesPerSecond, bytes, hottest, busiest, distinct, forecast, anomalies, error]
+  required: [window, scope, from, type, aggregates, changed, changesPerSecond, logBytes, bytes, hottest, busiest, distinct, forecast, anomalies, error]
   properties:
     window: {type: string}
     scope: {type: string}
@@ -87,6 +87,7 @@ StateAnalytics:
         The current number of aggregates. Null if the token is limited to some aggregates and the request has no `type`.
     changed: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of changes. An event that changes two aggregates counts as two changes."}
     changesPerSecond: {$ref: "#/components/schemas/AnalyticsRate"}
+    logBytes: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The total size of the changes in the log, including their events' `data`, before compression."}
     bytes:
       type: object
       description: >-

@@ -96,7 +96,7 @@ void gs_health_read(const struct gs_service *service, struct gs_health *health) 
                        node->loads.is_silent || health->loop_age_ms >= GS_LOOP_SLOW_MS;
 }
 
-static const char *level(const struct gs_health *health) {
+const char *gs_health_status(const struct gs_health *health) {
     return !health->live ? "down" : health->degraded ? "degraded" : "ok";
 }
 
@@ -262,14 +262,22 @@ static void write_notices(const struct gs_node_status *node, struct gs_buffer *o
     }
 }
 
+void gs_health_write_conditions(const struct gs_node_status *node, struct gs_buffer *out) {
+    write_problems(node, false, out);
+    write_notices(node, out);
+}
+
+uint64_t gs_health_backup_ms(const struct gs_health *health) {
+    return health->lease.backup_ms > health->node.backup_ms ? health->lease.backup_ms : health->node.backup_ms;
+}
+
 int gs_handle_get_health(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_health health;
     (void)fault;
     gs_health_read(request->service, &health);
-    write_head(request, &health, level(&health), &response->body);
+    write_head(request, &health, gs_health_status(&health), &response->body);
     write_checks(&health, atomic_load_explicit(&request->service->stream_port, memory_order_relaxed), &response->body);
-    write_problems(&health.node, false, &response->body);
-    write_notices(&health.node, &response->body);
+    gs_health_write_conditions(&health.node, &response->body);
     gs_json_end_object(&response->body);
     response->status = health.live ? 200 : 503;
     return 0;

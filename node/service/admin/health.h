@@ -25,5 +25,11 @@ struct gs_health {
 /* Reads the node's current status into `health`. It writes in place, because a temporary copy would take a quarter of a
  * request thread's stack. */
 void gs_health_read(const struct gs_service *service, struct gs_health *health);
+/* Returns "ok", "degraded" or "down". */
+const char *gs_health_status(const struct gs_health *health);
+/* Writes the members `problems` and `notices` of GET /health. */
+void gs_health_write_conditions(const struct gs_node_status *node, struct gs_buffer *out);
+/* Returns the start of the region's last verified backup, or 0. */
+uint64_t gs_health_backup_ms(const struct gs_health *health);
 
 #endif

@@ -12,6 +12,8 @@
 #include "node/service/access/provider.h"
 #include "node/service/actions/metrics.h"
 #include "node/service/admin/health.h"
+#include "node/service/diagnosis/storage.h"
+#include "node/service/diagnosis/timing.h"
 #include "node/service/handlers.h"
 #include "node/service/request/metrics.h"
 #include "node/service/subscriptions/queues.h"
@@ -114,7 +116,7 @@ static void write_core(const struct gs_core_stats *core, struct gs_buffer *out) 
                          "Total time that writes have waited for homes.");
     gs_buffer_printf(out, "gs_homes_wait_seconds_total %.3f\n", (double)core->homes_waited_ms / 1e3);
     gs_metric_write_head(out, "gs_commands_waiting", "gauge", "Requests and timers that wait in the core, by reason.");
-#define WRITE_WAITING(reason, label, line) \
+#define WRITE_WAITING(reason, label, line, timing) \
     gs_buffer_printf(out, "gs_commands_waiting{reason=\"%s\"} %" PRIu32 "\n", label, core->waiting[reason]);
     GS_WAIT_REASONS(WRITE_WAITING)
 }
@@ -417,8 +419,7 @@ static void write_disk(const struct gs_node_status *node, struct gs_buffer *out)
 }
 
 static void write_backup(const struct gs_health *health, struct gs_buffer *out) {
-    const uint64_t local_ms = health->node.backup_ms;
-    const uint64_t made_ms = health->lease.backup_ms > local_ms ? health->lease.backup_ms : local_ms;
+    const uint64_t made_ms = gs_health_backup_ms(health);
     const uint64_t now_ms = gs_wall_ms();
     if (made_ms != 0) {
         write_seconds("gs_backup_age_seconds",
@@ -522,6 +523,8 @@ int gs_handle_get_metrics(struct gs_request *request, struct gs_response *respon
     gs_accounts_write_metrics(request->service->accounts, out);
     write_process(request->service, out);
     gs_metrics_write(&request->service->metrics, out);
+    gs_timings_write_metrics(request->service->timings, out);
+    gs_storage_write_metrics(request->service->storage, out);
     response->status = 200;
     response->content_type = "text/plain; version=0.0.4; charset=utf-8";
     return 0;

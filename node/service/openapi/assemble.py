@@ -27,6 +27,7 @@ WITH_TOKEN = [("unauthorized", 401), ("forbidden", 403), ("banned", 403), ("not_
 HEADERS = {401: {"WWW-Authenticate": "Authenticate"}, 429: {"Retry-After": "RetryAfter"},
            503: {"Retry-After": "RetryAfter"}, 409: {"ETag": "PresentETag", "Retry-After": "RetryUnreachable"},
            412: {"ETag": "PresentETag"}, 504: {"Location": "CreatedPath"}}
+TIMING = {"Server-Timing": {"$ref": "#/components/headers/ServerTiming"}}
 RATE = {name: {"$ref": f"#/components/headers/{name}"}
         for name in ("RateLimit-Limit", "RateLimit-Remaining", "RateLimit-Reset")}
 # How an operation treats a token with aggregate patterns (`x-aggregates`), and the sentence that documents it.
@@ -75,7 +76,7 @@ class Assembler:
                            + ", ".join(f"`{code}`" for code in codes) + ".",
             "headers": {"X-Request-Id": ref("headers", "RequestId"), "Shard": ref("headers", "Shard"),
                         "Idempotency-Region": ref("headers", "IdempotencyRegion"),
-                        **({"Causal-Token": ref("headers", "CausalToken")} if causal else {}),
+                        **({"Causal-Token": ref("headers", "CausalToken"), **TIMING} if causal else {}),
                         **(RATE if rated else {}),
                         **{name: ref("headers", header) for name, header in HEADERS.get(status, {}).items()}},
             # One type for all refusals: what an `allOf` would add here, generators of clients leave out or trip over.
@@ -125,7 +126,7 @@ class Assembler:
                 response["headers"]["X-Request-Id"] = ref("headers", "RequestId")
                 response["headers"]["Idempotency-Region"] = ref("headers", "IdempotencyRegion")
             if scope:
-                response["headers"].update({"Causal-Token": ref("headers", "CausalToken"), **RATE})
+                response["headers"].update({"Causal-Token": ref("headers", "CausalToken"), **TIMING, **RATE})
         for status, response in refusals.items():
             if status not in operation["responses"]:
                 operation["responses"][status] = response

@@ -321,6 +321,12 @@ headers:
     description: The name of the region that responded, for the request header of the same name.
     schema: {type: string}
     example: eu-west
+  ServerTiming:
+    description: >-
+      The milliseconds that the request spent in each kind of wait, and in total. A response to a player has no such
+      header, and neither has one that waited for nothing.
+    schema: {type: string}
+    example: "queue;dur=0.2, home;dur=104.8, commit;dur=2.1, total;dur=107.3"
   RequestId:
     description: The ID of this request, as it appears in responses and logs.
     required: true

@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { GS_METRIC_ROUTES = 96, GS_METRIC_CLASSES = 4, GS_METRIC_CODES = 32 };
+enum { GS_METRIC_ROUTES = 112, GS_METRIC_CLASSES = 4, GS_METRIC_CODES = 32 };
 
 struct gs_route_metrics {
     atomic_ullong answers[GS_METRIC_CLASSES]; /* 2xx … 5xx */

@@ -62,7 +62,11 @@ static void write_oldest(const struct gs_oldest *oldest, struct gs_buffer *out) 
 void gs_fault_write(const struct gs_fault *fault, const char *request_id, struct gs_buffer *out) {
     const struct gs_problem *problem = &fault->problem;
     struct gs_fault_info info = gs_fault_info(problem->code);
-    const char *detail = problem->detail[0] != '\0' ? problem->detail : info.title;
+    static const char no_store[] =
+        "the region's store is unavailable or full, or the node is reloading it, as it does after a suspension";
+    const char *detail = problem->detail[0] != '\0'   ? problem->detail
+                         : problem->code == GS_ESTORE ? no_store
+                                                      : info.title;
     gs_json_object(out, NULL);
     gs_json_format(out, "type", "urn:globalstate:problem:%s", info.name);
     gs_json_text(out, "title", info.title);

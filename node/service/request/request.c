@@ -27,6 +27,7 @@ static uint32_t parse_method(const char *name) {
 
 void gs_request_init(struct gs_request *request, const struct gs_request_head *head, struct gs_memory *memory) {
     *request = (struct gs_request){.head = *head, .memory = memory, .begun_us = gs_mono_us()};
+    request->timing.clock_us = gs_mono_us;
     request->method = head->method != NULL ? parse_method(head->method) : 0;
     request->arena.memory = request->response.headers.memory = request->response.body.memory = memory;
 }

@@ -10,6 +10,7 @@
 #include "node/service/request/response.h"
 #include "node/service/request/steps.h"
 #include "node/service/request/target.h"
+#include "node/service/request/timing.h"
 
 #include <netinet/in.h>
 
@@ -87,6 +88,10 @@ struct gs_request {
     struct gs_slice rest_of_token;
     /* the `cross_shard` rejection that applies unless the request is a retry (access/shard_guard.h); in the arena */
     const struct gs_fault *cross_shard;
+
+    struct gs_timing timing;
+    bool has_waited;                      /* otherwise `timing` is incomplete, and the response does not show it */
+    struct gs_request_subjects *subjects; /* in the arena, or NULL */
 
     /* The state for charging this request to a player's resource budgets (access/budget.h). */
     struct {

@@ -97,6 +97,9 @@ static void write_result_headers(const struct gs_request *request, struct gs_buf
         gs_buffer_append(out, request->homes.bytes, request->homes.length);
         gs_text_append(out, "\r\n");
     }
+    if (request->has_waited && request->principal != NULL && !request->principal->player && response->shared == NULL) {
+        gs_timing_write_header(request, out);
+    }
     write_cache_status(response->cache_level, out);
     gs_buffer_append(out, response->headers.bytes, response->headers.length);
     if (request->rate.limit != 0) {

@@ -148,6 +148,11 @@ int gs_await_timer(struct gs_request *request, uint32_t ms, gs_step_fn next) {
     return gs_await_signal(request, &request->service->waits.never, 0, gs_mono_ms() + ms, next);
 }
 
+void gs_step_time_as(struct gs_request *request, enum gs_timing_kind kind) {
+    request->steps.has_requested_timing = true;
+    request->steps.requested_timing = kind;
+}
+
 int gs_await_output(struct gs_request *request, gs_step_fn next) {
     request->response.streamed = true;
     return await(request, GS_AWAIT_OUTPUT, next);
@@ -297,13 +302,43 @@ static void on_awaiting_copies(struct gs_pending_command *pending) {
     }
 }
 
+/* The core continues the timing of a command, and what follows its response is a wait for the front's thread. The body
+ * of a WebSocket request has arrived already. */
+static void begin_timing(struct gs_request *request) {
+    static const enum gs_timing_kind usual[] = {[GS_AWAIT_COMMAND] = GS_TIMING_QUEUE,
+                                                [GS_AWAIT_DISK] = GS_TIMING_LOAD,
+                                                [GS_AWAIT_SIGNAL] = GS_TIMING_IDLE,
+                                                [GS_AWAIT_OUTPUT] = GS_TIMING_CLIENT,
+                                                [GS_AWAIT_BODY] = GS_TIMING_CLIENT};
+    struct gs_steps *steps = &request->steps;
+    steps->is_timed = steps->waiting != GS_AWAIT_BODY || !gs_request_is_pipelined(request);
+    steps->timing_kind = steps->has_requested_timing ? steps->requested_timing : usual[steps->waiting];
+    steps->has_requested_timing = false;
+    if (steps->is_timed) {
+        request->has_waited = true;
+        gs_timing_lap(&request->timing, GS_TIMING_WORK);
+    }
+}
+
+static void end_timing(struct gs_request *request) {
+    gs_timing_lap(&request->timing, request->steps.timing_kind);
+    if (request->steps.waiting == GS_AWAIT_COMMAND) {
+        request->steps.command->timing = NULL;
+        gs_request_note_subjects(request, request->steps.command);
+    }
+}
+
 /* GS_PENDING, or the result of a wait that has ended at once. */
 static int begin_wait(struct gs_request *request) {
     struct gs_steps *steps = &request->steps;
     steps->waiting = steps->requested;
     steps->requested = GS_AWAIT_NONE;
+    if (steps->waiting != GS_AWAIT_NONE) {
+        begin_timing(request);
+    }
     switch (steps->waiting) {
     case GS_AWAIT_COMMAND:
+        steps->command->timing = &request->timing;
         steps->command->deadline_mono_ms = gs_deadline_ms(request);
         steps->pending =
             (struct gs_pending_command){.done = steps->completion.wake, .context = steps->completion.context};
@@ -349,6 +384,12 @@ int gs_steps_run(struct gs_request *request, int result) {
             return result;
         }
         request->is_shed = request->is_shed || (steps->waiting == GS_AWAIT_COMMAND && steps->command->is_shed);
+        const bool reads_here = steps->waiting == GS_AWAIT_DISK && request->caller->may_block;
+        const enum gs_timing_kind kind = steps->timing_kind;
+        if (steps->is_timed) {
+            steps->is_timed = false;
+            end_timing(request);
+        }
         steps->waiting = GS_AWAIT_NONE;
         while (result != 0 && steps->count > 0 && !steps->scheduled[steps->count - 1].catches) {
             steps->count--;
@@ -358,6 +399,9 @@ int gs_steps_run(struct gs_request *request, int result) {
             return result;
         }
         result = request->caller->may_block ? run_blocking(request) : run_next(request);
+        if (reads_here) {
+            gs_timing_lap(&request->timing, kind);
+        }
     }
 }
 

@@ -12,6 +12,7 @@
 #ifndef GS_NODE_SERVICE_STEPS_H
 #define GS_NODE_SERVICE_STEPS_H
 
+#include "node/model/timing.h"
 #include "node/runtime/gateway/pending_command.h"
 #include "node/runtime/gateway/signal.h"
 #include "node/service/request/disk_pool.h"
@@ -67,6 +68,10 @@ int gs_await_signal(struct gs_request *request, struct gs_signal *signal, uint64
 /* Waits for `ms` milliseconds. Cancellable. */
 int gs_await_timer(struct gs_request *request, uint32_t ms, gs_step_fn next);
 
+/* Counts the wait that the running step is about to request as `kind`. By default, a disk step counts as loading, and a
+ * signal or timer as idle time. */
+void gs_step_time_as(struct gs_request *request, enum gs_timing_kind kind);
+
 /* Sends response->body as the next part of a streamed response, preceded by the headers the first time. The body is
  * empty again when `next` runs. Fails with GS_ETIMEOUT if the client has disconnected. A later error ends the stream
  * without an error response. */
@@ -108,8 +113,10 @@ struct gs_steps {
     uint32_t count;
     struct gs_cleanup *cleanups;
     struct gs_completion completion;
-    enum gs_await_kind requested; /* the wait that the last step has requested */
-    enum gs_await_kind waiting;   /* the wait in progress; only the front's thread uses it */
+    enum gs_await_kind requested;                      /* the wait that the last step has requested */
+    enum gs_await_kind waiting;                        /* the wait in progress; only the front's thread uses it */
+    enum gs_timing_kind requested_timing, timing_kind; /* how these two waits are counted */
+    bool has_requested_timing, is_timed;
     int disk_result;
     bool told_of_stop;
     struct gs_command *command;

@@ -4,6 +4,7 @@
  * bytes. An aggregate that is not public gets the same response as a missing one. */
 #include "node/base/clock.h"
 #include "node/runtime/gateway/public_types.h"
+#include "node/service/diagnosis/timing.h"
 #include "node/service/handlers.h"
 #include "node/service/history/erasure.h"
 #include "node/service/request/fields.h"
@@ -124,6 +125,9 @@ static int begin(struct gs_request *request, struct gs_fault *fault) {
     read->seconds =
         gs_public_types_seconds(gs_gateway_public_types(request->service->gateway), request->target.segments[1]);
     bool may_exist = read->seconds > 0 && gs_id_valid(request->target.segments[2]);
+    if (may_exist) {
+        gs_timings_count_read(request, request->target.segments[1], request->target.segments[2]);
+    }
     return may_exist ? gs_fields_read(request, &read->fields, fault) : not_found(fault);
 }
 

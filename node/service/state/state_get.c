@@ -1,5 +1,6 @@
 /* One aggregate, as the node's cache has it, or a page of a collection in it; with ?at or ?atVersion, as it was
  * (state_past.c). */
+#include "node/service/diagnosis/timing.h"
 #include "node/service/handlers.h"
 #include "node/service/history/erasure.h"
 #include "node/service/history/season.h"
@@ -46,6 +47,7 @@ int gs_handle_get_state(struct gs_request *request, struct gs_response *response
     if (gs_event_stream_is_wanted(request) && !gs_state_past_wanted(request)) {
         return gs_state_follow(request, type, id, fault);
     }
+    gs_timings_count_read(request, type, id);
     bool newest = gs_query_is(request, "newest", "true");
     if (gs_state_past_wanted(request)) {
         return newest ? gs_await_newest(request, type, id, gs_state_past_answer)
@@ -63,6 +65,7 @@ int gs_handle_get_entries(struct gs_request *request, struct gs_response *respon
     if (error != 0) {
         return error;
     }
+    gs_timings_count_read(request, type, id);
     if (gs_query_text(request, "season").bytes != NULL) {
         return gs_step_then(request, gs_season_answer);
     }

@@ -84,6 +84,7 @@ static int respond(struct gs_request *request, struct gs_response *response, str
     struct listing *listing = request->state;
     const struct gs_command *command = listing->command;
     if (command->error == GS_EINDEXING && may_wait_for_index(gs_request_long_waits(request), listing)) {
+        gs_step_time_as(request, GS_TIMING_LOAD);
         return gs_await_timer(request, INDEX_POLL_MS, ask);
     }
     int error = gs_command_fault(command, fault);

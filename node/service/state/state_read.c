@@ -11,6 +11,7 @@
 #include "node/service/state/writing.h"
 
 #include "node/model/command.h"
+#include "node/service/diagnosis/timing.h"
 #include "node/store/cache_budget.h"
 
 #include <globalstate/json_document.h>
@@ -93,6 +94,8 @@ static int answer(struct gs_request *request, struct gs_response *response, stru
     const struct gs_command *command = request->state;
     size_t bytes = 0;
     for (uint32_t i = 0; i < command->request.read.count; i++) {
+        const struct gs_read_key *key = &command->request.read.keys[i];
+        gs_timings_count_read(request, key->aggregate_type, key->aggregate_id);
         bytes += command->result.read.views[i] != NULL ? command->result.read.views[i]->json.length : 0;
     }
     if (command->request.read.count > 1 && command->limits_loads && !gs_cache_budget_admits(0, bytes)) {

@@ -1,6 +1,7 @@
 #include "node/store/postgres/link.h"
 
 #include "node/base/clock.h"
+#include "node/store/engines.h"
 #include "node/store/outage.h"
 #include "node/store/postgres/compact/log_segments.h"
 
@@ -203,11 +204,10 @@ static const char *option(const PQconninfoOption *options, const char *keyword) 
 
 /* GS_EINVAL: not a URL. */
 static int read_addresses(struct gs_pg_link *link, const char *url, struct address *addresses, uint32_t *ret_count) {
-    char *wrong = NULL;
-    PQconninfoOption *options = PQconninfoParse(url, &wrong);
+    struct gs_problem problem = {.detail = "out of memory"};
+    PQconninfoOption *options = gs_postgres_check_url(url, &problem) == 0 ? PQconninfoParse(url, NULL) : NULL;
     if (options == NULL) {
-        set_trouble(link, wrong != NULL ? wrong : "out of memory");
-        PQfreemem(wrong);
+        set_trouble(link, problem.detail);
         return GS_EINVAL;
     }
     const char *hosts = option(options, "host");
@@ -288,6 +288,9 @@ int gs_pg_link_connect(struct gs_pg_link *link, const char *url, const char *nam
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         link->address = (first + i) % count;
         error = try_address(link, url, name, &addresses[link->address]);
+        if (error != 0 && gs_pg_url_may_have_spilled(url)) {
+            (void)snprintf(link->trouble, sizeof link->trouble, "cannot connect; " GS_PG_ENCODING_ADVICE);
+        }
         if (error == 0 && i > 0 && gs_mono_ms() - begun_ms >= GS_PG_CONNECT_MS) {
             shortcut_address = link->address;
             shortcut_until_ms = gs_mono_ms() + SHORTCUT_MS;

@@ -60,6 +60,10 @@ enum { GS_PG_ANY_ADDRESS = GS_PG_ADDRESSES_MAX };
 int gs_pg_link_connect(struct gs_pg_link *link, const char *url, const char *name, uint32_t first);
 void gs_pg_link_close(struct gs_pg_link *link);
 
+#define GS_PG_ENCODING_ADVICE "percent-encode the password, such as %%25 for %%, %%2F for / and %%40 for @"
+/* True if the URL has an @ after its user, so that its host, port or database may be a part of the password. */
+bool gs_pg_url_may_have_spilled(const char *url);
+
 /* Waits until what was sent is answered; the next result, or NULL at the end of a statement's results. After GS_ESTORE
  * the connection is closed: what became of the statements under way is not known. So it is for a commit that the server
  * answers although somebody has ended its wait for a synchronous standby. */

@@ -30,9 +30,10 @@ static const char findings[] =
     "BYPASSRLS', min(name::text), current_user) FROM relations WHERE row_security_active(oid) HAVING count(*) > 0 "
 
     "UNION ALL SELECT format('a crash of the server empties the unlogged table %1$s; run ALTER TABLE global_state.%1$s "
-    "SET LOGGED', name) FROM relations WHERE is_own AND relpersistence = 'u' AND name::text <> 'log_subjects' "
+    "SET LOGGED', name) FROM relations WHERE is_own AND relpersistence = 'u' AND name::text <> 'log_subjects' ";
 
-    "UNION ALL SELECT format('%s is %s, so %s; set it to %s', setting, value, risk, remedy) FROM (VALUES "
+static const char settings_findings[] =
+    "SELECT format('%s is %s, so %s; set it to %s', setting, value, risk, remedy) FROM (VALUES "
     "('synchronous_commit', 'local', 'commits do not wait for the synchronous standby, and a failover can lose "
     "acknowledged writes', 'on'), "
     "('synchronous_commit', 'remote_write', 'a failover after a power failure can lose acknowledged writes', 'on'), "
@@ -43,14 +44,49 @@ static const char findings[] =
     ") AS risks (setting, value, risk, remedy) WHERE current_setting(setting) = value AND "
     "(setting <> 'synchronous_commit' OR current_setting('synchronous_standby_names') <> '')";
 
-void gs_postgres_check_setup(struct gs_store *store, void (*warn)(const char *text)) {
-    struct gs_pg_link *link = &gs_postgres_of(store)->link;
+/* A database without a store has the schema only if an administrator has created it. */
+static const char rights_query[] =
+    "SELECT to_regclass('delta_log') IS NOT NULL, CASE WHEN to_regnamespace('global_state') IS NULL THEN "
+    "has_database_privilege(current_database(), 'CREATE') ELSE has_schema_privilege('global_state', 'CREATE') END, "
+    "format('the role %1$I cannot create the tables; run GRANT CREATE ON %2$s TO %1$I', current_user, CASE WHEN "
+    "to_regnamespace('global_state') IS NULL THEN format('DATABASE %I', current_database()) ELSE 'SCHEMA global_state' "
+    "END)";
+
+static void warn_of_rows(struct gs_pg_link *link, const char *sql, void (*warn)(const char *text)) {
     PGresult *result = NULL;
-    if (gs_pg_link_query(link, findings, &result) == GS_EIO) {
+    if (gs_pg_link_query(link, sql, &result) == GS_EIO) {
         warn(link->trouble);
     }
     for (int i = 0; i < PQntuples(result); i++) {
         warn(PQgetvalue(result, i, 0));
     }
     PQclear(result);
+}
+
+void gs_postgres_check_setup(struct gs_store *store, void (*warn)(const char *text)) {
+    warn_of_rows(&gs_postgres_of(store)->link, findings, warn);
+    warn_of_rows(&gs_postgres_of(store)->link, settings_findings, warn);
+}
+
+int gs_postgres_check_server(const char *url, void (*warn)(const char *text), struct gs_problem *problem) {
+    static const char name[] = "globalstate doctor";
+    struct gs_pg_link link = {.conn = NULL};
+    PGresult *rights = NULL;
+    int error = gs_pg_link_open(&link, url, name);
+    if (error == 0) {
+        warn_of_rows(&link, settings_findings, warn);
+    }
+    error = error != 0 ? error : gs_pg_session_is_own(&link, url, name);
+    error = error != 0 ? error : gs_pg_session_check(&link);
+    error = error != 0 ? error : gs_pg_link_query(&link, rights_query, &rights);
+    if (error != 0) {
+        gs_problem_set(problem, error, NULL, "PostgreSQL: %s", link.trouble);
+    } else if (PQgetvalue(rights, 0, 0)[0] == 't') {
+        warn_of_rows(&link, findings, warn);
+    } else if (PQgetvalue(rights, 0, 1)[0] != 't') {
+        error = gs_problem_set(problem, GS_EINVAL, NULL, "PostgreSQL: %s", PQgetvalue(rights, 0, 2));
+    }
+    PQclear(rights);
+    gs_pg_link_close(&link);
+    return error;
 }

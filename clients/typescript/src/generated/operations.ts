@@ -26,9 +26,15 @@ export interface Operations {
     /** Get event statistics: `GET /analytics/events`. */
     getEventAnalytics: { arguments: { window?: "1m" | "1h" | "24h" | undefined; scope?: "region" | "cluster"
         | undefined; prefer?: string | undefined }; result: Api.EventAnalytics };
+    /** Get the load of the last hour: `GET /analytics/load`. */
+    getLoadAnalytics: { arguments: { prefer?: string | undefined }; result: Api.LoadAnalytics };
+    /** List slow requests, and the most read and awaited aggregates: `GET /analytics/requests`. */
+    getRequestAnalytics: { arguments: { prefer?: string | undefined }; result: Api.RequestAnalytics };
     /** Get state change statistics: `GET /analytics/state`. */
     getStateAnalytics: { arguments: { type?: Api.Name | undefined; window?: "1m" | "1h" | "24h" | undefined;
         scope?: "region" | "cluster" | undefined; prefer?: string | undefined }; result: Api.StateAnalytics };
+    /** Get the stored bytes and their growth, by type and by table: `GET /analytics/storage`. */
+    getStorageAnalytics: { arguments: { prefer?: string | undefined }; result: Api.StorageAnalytics };
     /** List audit log entries: `GET /audit`. */
     listAudit: { arguments: { subject?: string | undefined; target?: string | undefined; kind?: "write" | "admin"
         | "read" | "refusal" | undefined; since?: string | undefined; until?: string | undefined; actor?: string
@@ -56,6 +62,8 @@ export interface Operations {
     /** Get a dashboard file: `GET /dashboard/{file}`. */
     getDashboardFile: { arguments: { file: string; ifNoneMatch?: string | undefined; prefer?: string | undefined };
         result: string | undefined };
+    /** Check the setup and health of all regions: `GET /doctor`. */
+    getDoctor: { arguments: { prefer?: string | undefined }; result: Api.Diagnosis };
     /** List erasures: `GET /erasures`. */
     listErasures: { arguments: { type?: Api.Name | undefined; since?: string | undefined; limit?: number | undefined;
         cursor?: Api.Name | undefined; prefer?: string | undefined }; result: Api.ErasureList };
@@ -316,7 +324,10 @@ export const ROUTES = {
     putAction: ["PUT", "/actions/{action}", ["dryRun"], ["Prefer"], true],
     listActionErrors: ["GET", "/actions/{action}/errors", [], ["Prefer"], false],
     getEventAnalytics: ["GET", "/analytics/events", ["window", "scope"], ["Prefer"], false],
+    getLoadAnalytics: ["GET", "/analytics/load", [], ["Prefer"], false],
+    getRequestAnalytics: ["GET", "/analytics/requests", [], ["Prefer"], false],
     getStateAnalytics: ["GET", "/analytics/state", ["type", "window", "scope"], ["Prefer"], false],
+    getStorageAnalytics: ["GET", "/analytics/storage", [], ["Prefer"], false],
     listAudit: ["GET", "/audit", ["subject", "target", "kind", "since", "until", "actor", "from", "to", "limit",
         "cursor"], ["Prefer"], false],
     listBans: ["GET", "/bans", ["limit", "cursor"], ["Prefer"], false],
@@ -329,6 +340,7 @@ export const ROUTES = {
     listConflicts: ["GET", "/conflicts", ["type", "actor", "eventType", "from", "to", "limit", "cursor"], ["Prefer"],
         false],
     getDashboardFile: ["GET", "/dashboard/{file}", [], ["If-None-Match", "Prefer"], false],
+    getDoctor: ["GET", "/doctor", [], ["Prefer"], false],
     listErasures: ["GET", "/erasures", ["type", "since", "limit", "cursor"], ["Prefer"], false],
     getFeed: ["GET", "/events", ["since", "type", "id", "wait", "actor", "limit"], ["Prefer"], false],
     postEvents: ["POST", "/events", ["replayOnly"], ["Idempotency-Key", "Wait", "Stored-In", "Home",

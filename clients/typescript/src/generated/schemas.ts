@@ -79,6 +79,9 @@ export type DependentEvent = { eventId: string; timestamp: Time; eventType: Name
     cause: "bound" | "absent" | "gain" | "timer"; aggregateType: Name; aggregateId: Name; path: Pointer; timer?: string;
     keptBecause?: "migration" | "once" | "keep" | "erased" | "cross_shard" | "gone" | "too_large"; changes: Array<{
     aggregateType: Name; aggregateId: Name }> };
+export type Diagnosis = { regions: Array<{ region: Region; status: string; version: string | null; store: string | null;
+    url: string | null; backupAgeSeconds: Int | null }>; findings: Array<{ code: string; regions: Region[];
+    detail: string; consequence: string; remedy: string }> };
 export type Digest = { region: Region; vector: VectorClock; root: Root; aggregates: Count; statement: DigestStatement };
 export type DigestStatement = { cluster: string; key: string; root: Root; aggregates: Count; heads: Array<{
     origin: string; seq: Count; hash: string }>; signature: string };
@@ -161,6 +164,9 @@ export type LedgerValue = { value: unknown; type?: string; valueBytes?: Count; r
     timestamp?: Time; vectorClock: { [key: string]: Count } | null };
 export type Level = { status: "ok" | "starting" | "clock_wrong" | "draining" | "down" | "standby" | "shutting_down";
     role?: "active" | "standby"; region: Region; shard?: Shard; version: string; problems?: HealthProblem[] };
+export type LoadAnalytics = { intervals: Array<{ end: Time; ms: Count; requests: Count; rejected: Count; failed: Count;
+    localEvents: Count; remoteEvents: Count; lagEvents: Count; readP50: number | null; readP99: number | null;
+    writeP50: number | null; writeP99: number | null; commitP99: number | null; waits: Waits }> };
 export type LostWriteOutcomes = { items: Array<{ eventId: string; eventType?: string; actor?: string;
     aggregateType?: string; aggregateId?: string; outcome: "repeated" | "retried" | "dismissed" | "unconfirmed"
     | "rejected" | "postponed"; detail?: string }>; next?: Count; warning?: string };
@@ -242,6 +248,11 @@ export type RejectedCall = { time: Time; lastTime: Time; count: Count; action: N
     detail?: string; aggregate?: string };
 export type Release = { reason: string };
 export type Released = { id: string; released: boolean };
+export type RequestAnalytics = { slow: Array<{ time: Time; requestId: string; traceId: string | null; method: string;
+    route: string; action: string | null; status: number; ms: number; waits: Waits; aggregates: Array<{
+    aggregateType: Name; aggregateId: Name }>; regions: Region[] }>; mostRead: Array<{ aggregateType: Name;
+    aggregateId: Name; estimatedReads: Count }>; mostAwaited: Array<{ aggregateType: Name; aggregateId: Name;
+    estimatedWaitMs: Count }> };
 export type Retire = { rightsTo?: Region; reason?: string };
 export type Retired = { region: Region; state: "left"; rightsTo: Region };
 export type RetriedEvents = { retried: Count; gone?: Count; parked: Count };
@@ -292,11 +303,11 @@ export type State = { aggregateType: Name; aggregateId: Name; version: Count; ve
     conflicts?: Conflict[]; rights?: Rights; sizes?: Sizes; alreadyApplied?: AlreadyApplied; updatedAt: Time;
     expiresAt?: Time; region: Region; home?: { region: Region } };
 export type StateAnalytics = { window: string; scope: string; from: AnalyticsFrom; since?: AnalyticsSince; type: string
-    | null; aggregates: Int | null; changed: Count; changesPerSecond: AnalyticsRate; bytes: { p50: Int | null; p90: Int
-    | null; p99: Int | null; max: Count }; hottest: Array<{ aggregateType: Name; aggregateId: Name; changes: Count;
-    bytes: Count }>; busiest: Array<{ actor: string; changes: Count; bytes: Count }>; distinct: { aggregates: Count;
-    actors: Count }; forecast: { changesPerSecond: ForecastStep[]; error: number | null }; anomalies: Anomaly[];
-    error: AnalyticsError };
+    | null; aggregates: Int | null; changed: Count; changesPerSecond: AnalyticsRate; logBytes: Count; bytes: { p50: Int
+    | null; p90: Int | null; p99: Int | null; max: Count }; hottest: Array<{ aggregateType: Name; aggregateId: Name;
+    changes: Count; bytes: Count }>; busiest: Array<{ actor: string; changes: Count; bytes: Count }>; distinct: {
+    aggregates: Count; actors: Count }; forecast: { changesPerSecond: ForecastStep[]; error: number | null };
+    anomalies: Anomaly[]; error: AnalyticsError };
 export type StateCut = { items: Array<State | null>; failover?: "heir" | "pending" };
 export type StateExport = { aggregateType: Name; aggregateId: Name; region: Region; version?: Count; state?: {
     [key: string]: unknown } | null; timers?: Timer[]; events: PastEvent[]; conflicts: LedgerEntry[];
@@ -306,6 +317,12 @@ export type StateList = { items: State[]; next: string | null; usedNames?: UsedN
 export type StateOmitted = boolean;
 export type StateRead = { aggregates: StateKey[] };
 export type StateShown = State | PastState;
+export type StorageAnalytics = { bytes: Count; estimatedBytesAtRetention: Int | null; types: Array<{
+    aggregateType: string | null; estimatedBytes: Count; estimatedBytesPerDay: Int | null; retentionSeconds: Int | null;
+    estimatedBytesAtRetention: Int | null }>; audit: { bytes: Count; estimatedBytesPerDay: Int | null;
+    retentionSeconds: Int | null; estimatedBytesAtRetention: Int | null }; tables: Array<{ name: string; file: boolean;
+    kind: "history" | "audit" | "states" | "other"; bytes: Count; estimatedBytesPerDay: Int | null }>; largest: Array<{
+    aggregateType: Name; aggregateId: Name; memoryBytes: Count }> };
 export type StreamTicket = { ticket: string; expiresAt: Time };
 export type SubjectErase = { cursor?: string; hideActor?: boolean };
 export type SubjectErased = { subject: string; actorHidden?: boolean; events: Count; erased: Count; records: Count;
@@ -358,4 +375,5 @@ export type UsedNames = Array<{ path: string; names: string }>;
 export type VectorClock = { [key: string]: Count };
 export type Violation = { rule: string; path: string; detail: string };
 export type ViolationPage = { items: EventViolation[]; next: string | null };
+export type Waits = { [key: string]: number };
 export type WrittenEvents = Event | EventOverSeveral | AppliedEvent | EventBatch;

@@ -1,0 +1,285 @@
+#define _GNU_SOURCE /* clearenv, initgroups, memmem */
+#include "node/cli/deployment/machine_checks.h"
+
+#include "gossip/transport_uv.h"
+#include "node/base/items.h"
+#include "node/cli/deployment/settings_file.h"
+#include "node/cli/files.h"
+#include "node/cli/http_client.h"
+#include "node/cli/start_checks.h"
+#include "node/cli/token_keys.h"
+#include "node/front/listen.h"
+#include "node/runtime/config/key_variable.h"
+#include "node/runtime/health/findings.h"
+#include "node/runtime/health/former_database.h"
+#include "node/runtime/recovery/store_cluster.h"
+#include "node/service/service.h"
+#include "node/store/engine.h"
+
+#include "node/base/system/log.h"
+
+#include <errno.h>
+#include <grp.h>
+#include <libgen.h>
+#include <limits.h>
+#include <netdb.h>
+#include <pwd.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { MISTAKES_MAX = 200 };
+
+#define TEXT(slice) (int)(slice).length, (const char *)(slice).bytes
+#define FINDING(out, ...) gs_setup_finding_add(out, NULL, __VA_ARGS__)
+
+/* It stands in for a required setting, so that the others can be read. */
+static const char absent[] = "absent";
+
+static bool is_present(const char *value) {
+    return value != NULL && strcmp(value, absent) != 0;
+}
+
+static void load_settings(const char *path, struct gs_slice text, struct gs_buffer *out) {
+    (void)clearenv();
+    (void)setenv("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", 1);
+    for (unsigned number = 1; text.length > 0; number++) {
+        struct gs_slice name;
+        struct gs_slice value;
+        if (!gs_settings_parse_line(gs_settings_next_line(&text), &name, &value)) {
+            FINDING(out, "setting_invalid", "%s, line %u: a line must be NAME=VALUE or a comment", path, number);
+        }
+        char *copies[] = {strndup((const char *)name.bytes, name.length),
+                          strndup((const char *)value.bytes, value.length)};
+        if (copies[0] != NULL && copies[1] != NULL && name.length > 0) {
+            (void)setenv(copies[0], copies[1], 1);
+        }
+        free(copies[0]);
+        free(copies[1]);
+    }
+    gs_key_variable_take();
+}
+
+static void check_proxy(const char *path, struct gs_slice node, struct gs_buffer *out) {
+    char file[PATH_MAX];
+    struct gs_buffer text = {0};
+    struct gs_buffer pem = {0};
+    struct gs_problem problem = {0};
+    snprintf(file, sizeof file, "%.*sproxy.env", strrchr(path, '/') != NULL ? (int)(strrchr(path, '/') + 1 - path) : 0,
+             path);
+    if (access(file, F_OK) != 0) {
+        return;
+    }
+    int error = gs_file_read(file, GS_SETTINGS_FILE_MAX, &text, &problem);
+    const struct gs_slice target = gs_settings_find(gs_contents_of(&text), "GS_PROXY_NODE");
+    const struct gs_slice address = gs_settings_find(node, "SERVER_ADDR");
+    if (error == 0 && address.length > 0 && address.bytes[0] == '1' && gs_slice_compare(target, address) != 0) {
+        FINDING(out, "proxy_unusable", "GS_PROXY_NODE is %.*s, but SERVER_ADDR is %.*s", TEXT(target), TEXT(address));
+    }
+    if (gs_settings_find(node, "GS_TRUSTED_PROXIES").length == 0) {
+        FINDING(out, "proxy_unusable", "the region has a proxy, but GS_TRUSTED_PROXIES does not list it");
+    }
+    snprintf(file, sizeof file, "%.*s", TEXT(gs_settings_find(gs_contents_of(&text), "GS_PROXY_CERT")));
+    error = error != 0 || file[0] == '\0' ? error : gs_file_read(file, GS_SETTINGS_FILE_MAX, &pem, &problem);
+    if (error != 0) {
+        FINDING(out, "proxy_unusable", "%s", problem.detail);
+    } else if (file[0] != '\0' && (pem.length == 0 || memmem(pem.bytes, pem.length, "BEGIN CERTIFICATE", 17) == NULL ||
+                                   memmem(pem.bytes, pem.length, "PRIVATE KEY", 11) == NULL)) {
+        FINDING(out, "proxy_unusable", "%s must contain the certificate chain and its private key", file);
+    }
+    gs_buffer_close(&pem);
+    gs_buffer_close(&text);
+}
+
+/* Root can read files that the service cannot, and PostgreSQL's peer authentication depends on the user. */
+static void become_service_user(struct gs_buffer *out) {
+    const struct passwd *user = geteuid() == 0 ? getpwnam("globalstate") : NULL;
+    if (user != NULL &&
+        (initgroups(user->pw_name, user->pw_gid) != 0 || setgid(user->pw_gid) != 0 || setuid(user->pw_uid) != 0)) {
+        FINDING(out, "file_unusable", "the files cannot be checked as the user globalstate: %s", strerror(errno));
+    }
+}
+
+/* The reader stops at the first mistake. Each is therefore reported and removed, until the rest can be read. */
+static bool read_settings(struct gs_serve_config *config, struct gs_buffer *out) {
+    char previous[sizeof(struct gs_problem){0}.field] = "";
+    for (int i = 0; i < MISTAKES_MAX; i++) {
+        struct gs_problem problem = {0};
+        if (gs_serve_config_read(0, NULL, config, &problem) == 0) {
+            return true;
+        }
+        const char *value = getenv(problem.field);
+        const bool is_missing = value == NULL || value[0] == '\0';
+        if (strcmp(previous, problem.field) != 0) {
+            FINDING(out, "setting_invalid", "%s: %s", problem.field, problem.detail);
+        } else if (!is_missing) {
+            break;
+        }
+        memcpy(previous, problem.field, sizeof previous);
+        (void)(is_missing ? setenv(problem.field, absent, 1) : unsetenv(problem.field));
+    }
+    return false;
+}
+
+static void check_keys(const struct gs_serve_config *config, struct gs_buffer *out) {
+    struct gs_key_pair pair;
+    struct gs_trust trust = {0};
+    struct gs_problem problem = {0};
+    const bool creates_key =
+        config->is_single_region && config->key_text == NULL && access(config->key_file, F_OK) != 0;
+    bool has_key = !creates_key && (config->key_text != NULL || is_present(config->key_file));
+    bool has_trust = !config->is_single_region && (config->trust_text != NULL || is_present(config->trust_file));
+    if (has_key && gs_key_read(config->key_text, config->key_file, &pair, &problem) != 0) {
+        has_key = false;
+        FINDING(out, "file_unusable", "%s", problem.detail);
+    }
+    if (has_trust && gs_trust_read(config->trust_text, config->trust_file, &trust, &problem) != 0) {
+        has_trust = false;
+        FINDING(out, "file_unusable", "%s", problem.detail);
+    }
+    if (has_key && has_trust && is_present(config->region) &&
+        gs_start_check_identity(config, &pair.public_key, &trust, &problem) != 0) {
+        FINDING(out, "setting_invalid", "%s", problem.detail);
+    }
+    if (config->key_file != NULL) {
+        gs_secret_warn_if_readable(config->key_file);
+    }
+    gs_start_warn_of_two_keys(&trust);
+    gs_start_warn_of_settings(config, config->is_single_region ? &(struct gs_trust){.count = 1} : &trust);
+    sodium_memzero(&pair, sizeof pair);
+    gs_trust_close(&trust);
+}
+
+/* The deny list is read by itself, so that a mistake in the keys does not hide one in it. */
+static void check_token_keys(const struct gs_serve_config *config, struct gs_buffer *out) {
+    struct gs_serve_config parts[] = {*config, {.jwt_deny_file = config->jwt_deny_file, .auth_off = true}};
+    parts[0].jwt_deny_file = NULL;
+    for (size_t i = config->jwt_secret == NULL || is_present(config->jwt_secret) ? 0 : 1; i < 2; i++) {
+        struct gs_token_keys keys;
+        struct gs_auth auth = {0};
+        struct gs_problem problem = {0};
+        if (gs_token_keys_read(&parts[i], &keys, &problem) != 0 || gs_auth_init(&auth, &keys.auth, &problem) != 0) {
+            FINDING(out, "file_unusable", "%s", problem.detail);
+        }
+        gs_auth_close(&auth);
+        gs_token_keys_close(&keys);
+    }
+}
+
+/* systemd creates the package's data directory. */
+static void check_data_dir(const char *directory, bool is_package, struct gs_buffer *out) {
+    char parent[PATH_MAX];
+    snprintf(parent, sizeof parent, "%s", directory);
+    const bool exists = access(directory, F_OK) == 0;
+    if ((exists || !is_package || strcmp(directory, "/var/lib/globalstate") != 0) &&
+        access(exists ? directory : dirname(parent), W_OK | X_OK) != 0) {
+        FINDING(out, "file_unusable", "the node cannot write to GS_DATA_DIR, %s: %s", directory, strerror(errno));
+    }
+}
+
+static bool is_running(const struct gs_serve_config *config) {
+    char url[320];
+    struct gs_http_answer answer = {0};
+    struct gs_buffer value = {0};
+    snprintf(url, sizeof url, "http://%s%s", config->server_addr[0] == ':' ? "127.0.0.1" : "", config->server_addr);
+    struct gs_http_client *client = gs_http_client_new(url, NULL);
+    if (client != NULL) {
+        gs_http_client_limit(client, 2);
+        gs_http_client_bypass_proxy(client);
+        (void)gs_http_client_json(client, "GET", "/health/live", (struct gs_slice){0}, &answer, &value, NULL);
+    }
+    const bool runs = gs_slice_is(gs_map_text(gs_contents_of(&value), "region"), config->region);
+    gs_http_client_free(client);
+    gs_buffer_close(&answer.body);
+    gs_buffer_close(&value);
+    return runs;
+}
+
+static int try_listening(const char *address, struct gs_problem *problem) {
+    struct gs_listen where;
+    struct gs_listen_sockets sockets;
+    int error = gs_listen_parse(address, &where, problem);
+    error = error != 0 ? error : gs_listen_open(&where, address, &sockets, problem);
+    if (error == 0) {
+        gs_listen_close(&sockets);
+    }
+    return error;
+}
+
+/* Only the address for replication may have a host name. */
+static void check_addresses(const struct gs_serve_config *config, struct gs_buffer *out) {
+    struct gs_problem problem = {0};
+    int error = try_listening(config->server_addr, &problem);
+    const bool runs = error == GS_EBUSY && is_running(config);
+    if (error != 0 && !runs) {
+        FINDING(out, "address_unusable", "SERVER_ADDR: %s", problem.detail);
+    }
+    error = runs ? 0 : try_listening(config->gossip_addr, &problem);
+    if (error != 0 && (error != GS_EINVAL || gs_transport_check_address(config->gossip_addr, &problem) != 0)) {
+        FINDING(out, "address_unusable", "GOSSIP_ADDR: %s", problem.detail);
+    }
+    for (uint32_t i = 0; i < config->seed_count; i++) {
+        const char *seed = config->seeds[i];
+        char host[GS_TRANSPORT_ADDRESS_MAX + 1];
+        struct addrinfo *found = NULL;
+        snprintf(host, sizeof host, "%.*s", (int)(strrchr(seed, ':') - seed), seed);
+        if (gs_transport_check_address(seed, &problem) != 0) {
+            FINDING(out, "address_unusable", "GS_SEEDS: %s", problem.detail);
+        } else if (host[0] != '[' && getaddrinfo(host, NULL, NULL, &found) != 0) {
+            FINDING(out, "address_unusable", "GS_SEEDS: the name %s cannot be resolved", host);
+        } else if (found != NULL) {
+            freeaddrinfo(found);
+        }
+    }
+}
+
+static void warn_of_database(const char *text) {
+    gs_log(GS_LOG_WARNING, "database_setup", "%s", text);
+}
+
+static void check_database(const struct gs_serve_config *config, struct gs_buffer *out) {
+    struct gs_problem problem = {0};
+    const struct gs_store_engine *engine = gs_store_engine_of(config->database_url, &problem);
+    if (engine == NULL ||
+        (engine->check_server != NULL && engine->check_server(config->database_url, warn_of_database, &problem) != 0) ||
+        gs_store_cluster_look(config->database_url, "GS_CLUSTER", config->cluster, &problem) != 0) {
+        FINDING(out, "database_unusable", "%s", problem.detail);
+    }
+    if (config->has_default_store && gs_former_database_find(config->data_dir)) {
+        FINDING(out, "database_unusable", "DATABASE_URL is not set, but the data directory was used with PostgreSQL");
+    }
+}
+
+void gs_machine_check(const char *path, struct gs_buffer *out) {
+    const bool is_package = path != NULL && strcmp(path, GS_PACKAGE_SETTINGS) == 0;
+    struct gs_serve_config config = {0};
+    struct gs_problem problem = {0};
+    struct gs_buffer text = {0};
+    gs_setup_warnings_begin(true);
+    const int error = path != NULL ? gs_file_read(path, GS_SETTINGS_FILE_MAX, &text, &problem) : 0;
+    if (error != 0) {
+        FINDING(out, "file_unusable", "%s", problem.detail);
+    } else if (path != NULL) {
+        load_settings(path, gs_contents_of(&text), out);
+        check_proxy(path, gs_contents_of(&text), out);
+    }
+    gs_buffer_close(&text);
+    if (is_package) {
+        become_service_user(out);
+    }
+    if (error == 0 && read_settings(&config, out)) {
+        gs_serve_config_warn(&config);
+        if (gs_service_check_access(config.trusted_proxies, config.cors_origins, &problem) != 0) {
+            FINDING(out, "setting_invalid", "%s", problem.detail);
+        }
+        check_keys(&config, out);
+        check_token_keys(&config, out);
+        check_data_dir(config.data_dir, is_package, out);
+        check_addresses(&config, out);
+        check_database(&config, out);
+        gs_serve_config_close(&config);
+    }
+    gs_setup_warnings_write(NULL, out);
+}

@@ -1,0 +1,62 @@
+#include "node/cli/deployment/settings_file.h"
+
+#include <globalstate/json.h>
+
+#include <ctype.h>
+#include <string.h>
+
+static struct gs_slice trim(const uint8_t *begin, const uint8_t *end) {
+    while (begin < end && isspace(*begin)) {
+        begin++;
+    }
+    while (begin < end && isspace(end[-1])) {
+        end--;
+    }
+    return gs_slice_make(begin, (size_t)(end - begin));
+}
+
+struct gs_slice gs_settings_next_line(struct gs_slice *text) {
+    const uint8_t *feed = memchr(text->bytes, '\n', text->length);
+    const struct gs_slice line = gs_slice_make(text->bytes, feed != NULL ? (size_t)(feed - text->bytes) : text->length);
+    const size_t taken = line.length + (feed != NULL ? 1 : 0);
+    *text = gs_slice_make(text->bytes + taken, text->length - taken);
+    return line;
+}
+
+bool gs_settings_parse_line(struct gs_slice line, struct gs_slice *ret_name, struct gs_slice *ret_value) {
+    line = trim(line.bytes, line.bytes + line.length);
+    *ret_name = *ret_value = gs_slice_make("", 0);
+    if (line.length == 0 || line.bytes[0] == '#' || line.bytes[0] == ';') {
+        return true;
+    }
+    const uint8_t *equals = memchr(line.bytes, '=', line.length);
+    const struct gs_slice name = trim(line.bytes, equals != NULL ? equals : line.bytes);
+    for (size_t i = 0; i < name.length; i++) {
+        if (!isalnum(name.bytes[i]) && name.bytes[i] != '_') {
+            return false;
+        }
+    }
+    if (name.length == 0) {
+        return false;
+    }
+    const struct gs_slice value = trim(equals + 1, line.bytes + line.length);
+    const bool is_quoted = value.length > 0 && (value.bytes[0] == '\'' || value.bytes[0] == '"');
+    if (is_quoted && (value.length < 2 || value.bytes[value.length - 1] != value.bytes[0])) {
+        return false;
+    }
+    *ret_name = name;
+    *ret_value = is_quoted ? gs_slice_make(value.bytes + 1, value.length - 2) : value;
+    return true;
+}
+
+struct gs_slice gs_settings_find(struct gs_slice text, const char *name) {
+    struct gs_slice found = gs_slice_make("", 0);
+    while (text.length > 0) {
+        struct gs_slice each;
+        struct gs_slice value;
+        if (gs_settings_parse_line(gs_settings_next_line(&text), &each, &value) && gs_slice_is(each, name)) {
+            found = value;
+        }
+    }
+    return found;
+}

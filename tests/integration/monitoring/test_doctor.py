@@ -1,0 +1,134 @@
+"""The doctor names every mistake of a running cluster, and regions notice their differences by themselves.
+
+usage: test_doctor.py GLOBALSTATE
+"""
+import json
+import os
+import signal
+import sys
+import unittest
+
+from support.cluster import REGIONS, Cluster, Node, free_port, wait_for
+from support.http_client import token
+from support.postgres import Postgres
+
+PROGRAM = sys.argv.pop(1)
+EU, US, AP = REGIONS
+GAIN = {"op": "increment", "path": "/n", "by": 1}
+SECRET, OTHER_SECRET = "u7Kd2PwX9aLq4ZtB6nVh1RcM8yEs3GjF", "Zq3vN8xT1mK5bW7cR2yH9dF4gJ6sL0pA"
+
+
+class StrongNode(Node):
+    """The usual secret of the tests is a finding."""
+
+    def client(self, bearer=None, timeout=15):
+        return super().client(bearer or token(secret=self.extra["JWT_SECRET"]), timeout)
+
+
+def url(node):
+    return f"http://127.0.0.1:{node.http_port}"
+
+
+def prepare(cluster):
+    cluster.write(cluster.token_file, token(secret=SECRET))
+    for node in cluster:
+        node.denied = os.path.join(node.directory, "denied")
+        cluster.write(node.denied, "")
+        node.extra.update(GS_PUBLIC_URL=url(node), JWT_DENY_FILE=node.denied, JWT_SECRET=SECRET)
+
+
+def doctor(cluster, *options, region=EU):
+    done = cluster.run("doctor", "--url", url(cluster[region]), "--token-file", cluster.token_file, "--json", *options)
+    report = json.loads(done.stdout)
+    assert (done.returncode, report["sound"]) == ((1, False) if report["findings"] else (0, True)), done
+    assert all(one["detail"] and one["consequence"] and one["remedy"] for one in report["findings"]), report
+    return report
+
+
+def found(report):
+    return sorted((one["code"], *one["regions"]) for one in report["findings"])
+
+
+def notices(node):
+    health = node.call("GET", "/health").json
+    assert health["status"] == "ok", health
+    return {one["code"] for one in health.get("notices", ())}
+
+
+class Doctor(unittest.TestCase):
+    def test_a_sound_cluster_has_no_finding_until_it_changes(self):
+        with Cluster(PROGRAM, start=False, node_type=StrongNode, GS_SUSPEND_AFTER="20000", GS_RETENTION="*=365d") as cluster:
+            prepare(cluster)
+            cluster[US].extra["GS_RETENTION"] = "*=8760h"
+            cluster.start()
+            cluster.wait_linked()
+            self.assertEqual(found(doctor(cluster)), [("backup_old", region) for region in sorted(REGIONS)])
+            for node in cluster:
+                done = cluster.run("backup", os.path.join(node.directory, "backup"), **node.environment())
+                self.assertEqual(done.returncode, 0, done.stderr)
+            report = doctor(cluster, "--wait", "30", "--probe")
+            self.assertEqual(found(report), [])
+            self.assertEqual({(one["region"], one["status"], one["store"]) for one in report["regions"]},
+                             {(region, "ok", "sqlite") for region in REGIONS})
+            self.assertEqual([notices(node) for node in cluster], [set()] * 3)
+            cluster.wait_converged()
+            self.assertEqual(cluster[US].call("GET", "/state/globalstate-probe").json["items"], [])
+            self.assertEqual(cluster[EU].call("GET", "/doctor", bearer=token(scope="sync:read", secret=SECRET)).status, 403)
+
+            def revoke(node):
+                cluster.write(node.denied, "sub:thief\n")
+                node.process.send_signal(signal.SIGHUP)
+
+            revoke(cluster[US])
+            wait_for("a revocation is missed", lambda: found(doctor(cluster)) == [("revocations_differ", US)])
+            wait_for("the notice", lambda: notices(cluster[EU]) == {"revocations_differ"})
+            revoke(cluster[EU])
+            revoke(cluster[AP])
+            self.assertEqual(found(doctor(cluster, "--wait", "30")), [])
+            wait_for("the end of the notice", lambda: not notices(cluster[EU]))
+
+            cluster[AP].stop()
+            self.assertIn(("region_unchecked", AP), found(doctor(cluster)))
+
+    def test_all_mistakes_are_listed_at_once(self):
+        with Postgres() as server, Cluster(PROGRAM, start=False, node_type=StrongNode, GS_SUSPEND_AFTER="20000") as cluster:
+            prepare(cluster)
+            for region in (EU, US):
+                cluster[region].extra["DATABASE_URL"] = server.create(region.replace("-", "_"))
+            cluster[EU].extra["GS_SQL_STATES"] = "players"
+            cluster[US].extra.update(GS_RETENTION="*=30d", GS_PUBLIC_URL=f"http://127.0.0.1:{free_port()}")
+            cluster[AP].extra.update(GS_SUSPEND_AFTER=None, JWT_SECRET=OTHER_SECRET)
+            for node in cluster:
+                node.start(wait=False)
+            for node in cluster:
+                node.wait_ready()
+            wait_for("eu-west notices the differences by itself", lambda: notices(cluster[EU]) == {"settings_differ", "token_keys_differ"})
+            cluster[EU].write("player/ada", GAIN)
+            report = doctor(cluster, "--probe", "--ignore", "backup_old")
+            self.assertEqual(found(report), [
+                ("probe_failed", AP), ("probe_failed", US), ("settings_differ", AP), ("settings_differ", US),
+                ("stores_differ", AP), ("token_keys_differ", AP), ("type_unknown", EU)], report)
+            details = " ".join(one["detail"] for one in report["findings"])
+            for text in ("GS_SUSPEND_AFTER is", "GS_RETENTION is", "a similar type is player", "sqlite in ap-south"):
+                self.assertIn(text, details)
+            printed = cluster.run("doctor", "--url", url(cluster[EU]), "--token-file", cluster.token_file)
+            self.assertRegex(printed.stdout, r"token_keys_differ in ap-south: .*\n +Consequence: .*401.*\n +Remedy: ")
+            for text in (json.dumps(report), *(node.log() for node in cluster)):
+                self.assertNotIn(SECRET, text)
+                self.assertNotIn(OTHER_SECRET, text)
+
+    def test_only_the_log_and_the_doctor_mention_a_weak_secret(self):
+        weak = "changeme" * 4
+        with Cluster(PROGRAM, [EU], JWT_SECRET=weak) as cluster:
+            cluster.write(cluster.token_file, token(secret=weak))
+            self.assertEqual(found(doctor(cluster, "--ignore", "backup_old")), [("secret_weak", EU)])
+            self.assertIn("secret_weak", cluster[EU].log())
+            self.assertNotIn(weak, cluster[EU].log())
+            for path in ("/health", "/metrics", "/cluster"):
+                self.assertNotIn(b"weak", cluster[EU].call("GET", path, bearer=token(secret=weak)).body)
+            cluster.write(cluster.token_file, token())
+            self.assertEqual(found(doctor(cluster)), [("cluster_unchecked",)])
+
+
+if __name__ == "__main__":
+    unittest.main()
