@@ -27,6 +27,7 @@ dashboard_page = files(
   'page/land.js',
   'page/links.js',
   'page/live.js',
+  'page/load.js',
   'page/lookup.js',
   'page/lost.js',
   'page/main.js',
@@ -52,6 +53,7 @@ dashboard_page = files(
   'page/shard.js',
   'page/shards.js',
   'page/standby.js',
+  'page/storage.js',
   'page/style.css',
   'page/subscriptions.js',
   'page/support.js',
@@ -62,6 +64,7 @@ dashboard_page = files(
   'page/troubles.js',
   'page/uncertain.js',
   'page/violations.js',
+  'page/waits.js',
   'page/why.js',
   'page/world.js',
 )

@@ -113,7 +113,7 @@ async function mapFits() {
       return Response.json({ ...cluster, peers: cluster.peers.map((peer) => ({ ...peer, reach: "indirect", via: "ap-south" })) });
     };
   });
-  await see(page.locator(".map li").filter({ has: page.getByText("ap-south", { exact: true }) }), "reachable through ap-south");
+  await see(page.locator(".regions tr").filter({ has: page.getByText("ap-south", { exact: true }) }), "reachable through ap-south");
   await look(page, "indirect", 390);
   await leave(page);
 }
@@ -194,14 +194,55 @@ async function charts() {
     const all = [...document.querySelectorAll(".chart")];
     return all.length > 0 && all.map((one) => (one.querySelector(".no-data") ? "text" : one.querySelector(".line:not(.end)").getBBox().width));
   })).jsonValue();
-  assert.deepEqual(first.slice(0, 3), [1000, 1000, "text"]);
-  await see(page, /^No recent writes. Since the node started: p50 \d/);
+  assert.deepEqual(first.slice(0, 2), [1000, 1000]);
+  assert.ok(first[2] > 0, "the writes before the visit are drawn");
+  await leave(page);
+}
+
+/** An operator who has been paged sees the findings, the regions and the waits without scrolling. */
+async function paged() {
+  const page = await visit(`${node}/#token=${operator}`, { viewport: { width: 1280, height: 720 } });
+  const markup = "<img src=x>", isAboveFold = async (locator) => assert.ok(await locator.evaluate((one) => one.getBoundingClientRect().bottom) <= 720);
+  await heading(page, "3 regions are up to date");
+  const groups = await page.getByRole("navigation", { name: "Pages" }).getByRole("group").evaluateAll((all) => all.map((one) => one.ariaLabel));
+  assert.deepEqual(groups, ["Health", "Data", "Game logic", "Reports"]);
+  await page.route("**/doctor", async (route) => {
+    const json = await (await route.fetch()).json();
+    json.findings.push({ code: "type_unknown", regions: ["us-east"], detail: `names the type ${markup}`, consequence: "it is ignored", remedy: "correct the name" });
+    await route.fulfill({ json });
+  });
+  await page.reload();
+  const findings = page.getByRole("region", { name: "Findings" });
+  await findings.getByText(`Names the type ${markup}`).click();
+  await see(findings, "Correct the name.");
+  assert.equal(await findings.getByText("No backup has been made").count(), 1, "for all three regions");
+  assert.equal(await page.getByRole("region", { name: "Regions" }).getByText("ok", { exact: true }).count(), 3);
+  await isAboveFold(findings);
+  await look(page, "paged-cluster");
+
+  await request("PATCH", "/state/chest/huge", { ops: [{ op: "set", path: "/notes", value: "x".repeat(900_000) }] });
+  await page.route("**/analytics/requests", async (route) => {
+    const json = await (await route.fetch()).json();
+    json.slow.unshift({ time: new Date().toISOString(), requestId: "r", traceId: null, method: "PATCH", route: "/state/{}/{}", action: null, status: 200,
+      ms: 490, waits: { commit: 10, home: 480 }, aggregates: [{ aggregateType: "chest", aggregateId: markup }], regions: ["ap-south"] });
+    await route.fulfill({ json });
+  });
+  await go(page, "/now");
+  await see(page.getByRole("region", { name: "Slow requests", exact: true }), "Waiting for a home, 480 ms (ap-south)");
+  await see(page.getByRole("region", { name: "Largest" }), "chest huge");
+  await see(page.getByRole("region", { name: "Storage by type" }), "combat");
+  await see(page.getByRole("region", { name: "Where the time goes" }), "Waiting for the commit");
+  await isAboveFold(page.getByRole("row").filter({ hasText: "480 ms" }));
+  assert.equal(await page.locator("main img").count(), 0);
+  await look(page, "paged-node");
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+  await request("DELETE", "/state/chest/huge");
   await leave(page);
 }
 
 export async function presentation() {
   const page = await visit(`${node}/#token=${operator}`, { permissions: ["clipboard-read", "clipboard-write"] });
   await page.getByRole("link", { name: "Audit" }).waitFor();
-  for (const scenario of [headerFits, rightsAndInternalEvents, chosenIds, luaExample, analytics, suspensions, syncWithBacklog, lostWrites, focusStays, mapFits, charts]) await scenario(page);
+  for (const scenario of [headerFits, rightsAndInternalEvents, chosenIds, luaExample, analytics, suspensions, syncWithBacklog, lostWrites, focusStays, mapFits, charts, paged]) await scenario(page);
   await leave(page);
 }

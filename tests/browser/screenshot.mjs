@@ -8,7 +8,7 @@ page.setDefaultTimeout(120_000);
 await page.goto(address);
 await page.getByRole("button", { name: "Verify convergence" }).click();
 await page.getByText("Converged: all regions have identical state").waitFor();
-await page.locator(".chart .span").getByText(/^[2-9]\d s ago$/).waitFor();
+await page.locator(".chart .span").getByText(/^[3-9]\d s ago$/).waitFor();
 await page.getByRole("heading", { name: "3 regions are up to date" }).click(); // also takes the focus off the button
 await page.screenshot({ path, fullPage: true });
 await browser.close();

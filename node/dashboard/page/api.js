@@ -81,8 +81,11 @@ export function mayOn(scope, type, id = "*") {
 /** @param {string} type @param {string} id */
 export const mayWrite = (type, id) => mayOn("state:write", type, id);
 
+/** Whether the token has the scope and no aggregate patterns. @param {Scope} scope */
+export const mayOnAll = (scope) => may(scope) && (open.value || claims().aggregates === undefined);
+
 /** Decisions about the whole cluster require a token without aggregate patterns. */
-export const mayAdminister = () => may("admin") && (open.value || claims().aggregates === undefined);
+export const mayAdminister = () => mayOnAll("admin");
 
 /** EventSource cannot send a token. @param {ReadableStream} body @param {(data: any) => void} hear */
 async function listen(body, hear) {
@@ -166,4 +169,18 @@ export async function every(ms, signal, step) {
     await step();
     await pause(ms, signal);
   }
+}
+
+/**
+ * Polls a slow resource beside a page, which does not wait for it. `value` is null until a response arrives, and while
+ * the node refuses the request.
+ * @param {string} path @param {number} ms @param {AbortSignal} signal @param {() => unknown} changed
+ */
+export function latest(path, ms, signal, changed) {
+  const resource = { value: /** @type {any} */ (null) };
+  every(ms, signal, async () => {
+    resource.value = await get(path, signal).catch(() => null);
+    changed();
+  });
+  return resource;
 }

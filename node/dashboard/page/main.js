@@ -4,7 +4,7 @@ import { Refused, claims, get, may, open, setToken, shard, takeToken, token } fr
 import { h, show } from "./dom.js";
 import { remember, readCluster } from "./regions.js";
 import { world } from "./world.js";
-import { now, sampleAside } from "./now.js";
+import { now } from "./now.js";
 import { actions } from "./actions.js";
 import { aggregates } from "./aggregates.js";
 import { rules } from "./rules.js";
@@ -20,23 +20,23 @@ import { standBy } from "./standby.js";
 import { subscriptions } from "./subscriptions.js";
 
 /** @typedef {(root: HTMLElement, signal: AbortSignal, parts: string[]) => Promise<void>} View */
-/** @typedef {{path: string, name: string, scope: import("./api.js").Scope | null, view: View}} Page */
+/** @typedef {{group: string, path: string, name: string, scope: import("./api.js").Scope | null, view: View}} Page */
 
 /** @type {Page[]} */
 const PAGES = [
-  { path: "", name: "Cluster", scope: "sync:read", view: world },
-  { path: "now", name: "Node", scope: null, view: now },
-  { path: "players", name: "Players", scope: "events:read", view: players },
-  { path: "state", name: "Aggregates", scope: "state:read", view: aggregates },
-  { path: "events", name: "Events", scope: "events:read", view: events },
-  { path: "troubles", name: "Conflicts", scope: null, view: troubles },
-  { path: "rules", name: "Rules", scope: "audit:read", view: rules },
-  { path: "actions", name: "Actions", scope: "admin", view: actions },
-  { path: "sync", name: "Sync", scope: "sync:read", view: sync },
-  { path: "analytics", name: "Analytics", scope: "events:read", view: analytics },
-  { path: "subscriptions", name: "Subscriptions", scope: "events:read", view: subscriptions },
-  { path: "audit", name: "Audit", scope: "audit:read", view: audit },
-  { path: "shards", name: "Shards", scope: null, view: shards },
+  { group: "Health", path: "", name: "Cluster", scope: "sync:read", view: world },
+  { group: "Health", path: "now", name: "Node", scope: null, view: now },
+  { group: "Health", path: "sync", name: "Sync", scope: "sync:read", view: sync },
+  { group: "Health", path: "shards", name: "Shards", scope: null, view: shards },
+  { group: "Data", path: "players", name: "Players", scope: "events:read", view: players },
+  { group: "Data", path: "state", name: "Aggregates", scope: "state:read", view: aggregates },
+  { group: "Data", path: "events", name: "Events", scope: "events:read", view: events },
+  { group: "Data", path: "troubles", name: "Conflicts", scope: null, view: troubles },
+  { group: "Game logic", path: "rules", name: "Rules", scope: "audit:read", view: rules },
+  { group: "Game logic", path: "actions", name: "Actions", scope: "admin", view: actions },
+  { group: "Game logic", path: "subscriptions", name: "Subscriptions", scope: "events:read", view: subscriptions },
+  { group: "Reports", path: "analytics", name: "Analytics", scope: "events:read", view: analytics },
+  { group: "Reports", path: "audit", name: "Audit", scope: "audit:read", view: audit },
 ];
 
 const body = document.body;
@@ -67,13 +67,14 @@ function followsAggregate() {
 
 /** @param {Page | undefined} current */
 function frame(current) {
-  const who = claims().sub;
+  const who = claims().sub, pages = offered().filter((page) => page.scope === null || may(page.scope));
   show(/** @type {HTMLElement} */ (document.getElementById("bar")),
     h("a", { class: "brand", href: "#/" }, "Global State"),
     h("span", { class: "here" }, health?.region ?? "…"),
     selector(`#/${addressParts().slice(0, ["state", "rules"].includes(current?.path ?? "") ? 2 : 1).map(encodeURIComponent).join("/")}`),
-    h("nav", { "aria-label": "Pages" }, offered().filter((page) => page.scope === null || may(page.scope)).map((page) =>
-      h("a", { href: `#/${page.path}`, "aria-current": page === current ? "page" : null }, page.name))),
+    h("nav", { "aria-label": "Pages" }, [...new Set(pages.map((page) => page.group))].map((group) =>
+      h("div", { role: "group", "aria-label": group }, pages.filter((page) => page.group === group).map((page) =>
+        h("a", { href: `#/${page.path}`, "aria-current": page === current ? "page" : null }, page.name))))),
     h("span", { class: "who", title: who }, open.value ? "authentication off" : who ?? ""),
     h("button", { class: "plain", onclick: theme, title: "Toggle dark mode", "aria-label": "Toggle dark mode" }, "◐"),
     token() && !open.value && h("button", { class: "plain", onclick: () => { setToken(null); start(); } }, "Sign out"));
@@ -135,8 +136,7 @@ async function route() {
   body.dataset["page"] = view.path || "world";
   root.replaceChildren();
   const link = /** @type {HTMLElement | null} */ (document.querySelector("#bar [aria-current]"));
-  link?.parentElement?.scrollTo(link.offsetLeft - innerWidth / 3, 0); // on a phone the row of pages scrolls
-  if (view.view !== now) sampleAside(signal);
+  link?.closest("nav")?.scrollBy(link.getBoundingClientRect().left - innerWidth / 3, 0); // on a phone the row of pages scrolls
   try {
     await view.view(root, signal, parts.slice(1));
   } catch (error) {

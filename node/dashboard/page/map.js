@@ -1,9 +1,9 @@
 // @ts-check
 /** The regions where they are, or on a ring if they have not said that. */
 import { h, s } from "./dom.js";
-import { duration, short } from "./format.js";
+import { short } from "./format.js";
 import { LAND, NORTH, STEP } from "./land.js";
-import { describe, hue, level } from "./regions.js";
+import { hue, level } from "./regions.js";
 
 /** @typedef {import("./regions.js").Cluster} Cluster @typedef {import("./regions.js").Peer} Peer */
 /** @typedef {{region: string, x: number, y: number, peer: Peer | null, place: string | null}} Spot */
@@ -77,8 +77,6 @@ export function map(cluster, rates) {
       const state = spot.peer ? level(spot.peer) : "ok";
       return h("li", { class: `label ${side(spot, spots)} ${state}`, style: `left:${((spot.x - seen.x) / seen.width) * 100}%;top:${((spot.y - seen.y) / seen.height) * 100}%` },
         h("strong", null, spot.region), spot.place && h("span", { class: "place" }, spot.place),
-        h("span", { class: "detail" }, spot.peer === null ? "this node" : state === "ok" && spot.peer.reach === "direct"
-          ? `${spot.peer.roundTripMs ? duration(spot.peer.roundTripMs / 1000) : "< 1 ms"} round trip` : describe(spot.peer)),
         (rates[spot.region] ?? 0) > 0 && h("span", { class: "detail" }, `${short(rates[spot.region] ?? 0)} writes/s`));
     })),
     !mapped && h("p", { class: "hint" }, "To display a map, set the location of each node: ", h("code", null, "GS_LOCATION=\"53.3,-6.3 Dublin\"")));

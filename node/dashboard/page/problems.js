@@ -25,3 +25,32 @@ export function problems(health) {
       h("p", { class: "quiet" }, `${ago(one.since)} · ${one.code}`, place && location.hash !== place[0] && [" · ", h("a", { href: place[0] }, place[1])]));
   }));
 }
+
+/** The Cluster page states these conditions in its heading and its table. */
+const STATED = ["peer_lost", "region_unchecked"];
+
+/** @typedef {{code: string, regions: string[], detail: string, consequence: string, remedy: string}} Finding */
+
+/**
+ * Lists the doctor's findings, and those conditions of this node that the doctor has not reported. Findings that differ
+ * only in their regions are listed once.
+ * @param {{region: string, problems?: Condition[], notices?: Condition[]}} health @param {{findings: Finding[]} | null | undefined} diagnosis
+ */
+export function findings(health, diagnosis) {
+  /** @type {Map<string, Finding>} */
+  const found = new Map();
+  const own = [...health.problems ?? [], ...health.notices ?? []].map((one) => ({ ...one, regions: [health.region], consequence: "" }));
+  const reported = diagnosis?.findings ?? [], newer = own.filter((one) => !reported.some(({ code }) => code === one.code));
+  for (const one of [...newer, ...reported].filter(({ code }) => !STATED.includes(code))) {
+    const key = `${one.code} ${one.detail}`;
+    found.set(key, { ...one, regions: [...found.get(key)?.regions ?? [], ...one.regions] });
+  }
+  if (found.size === 0) return diagnosis?.findings.length === 0 && own.length === 0 && h("p", { class: "state ok" }, "The doctor has no findings.");
+  return h("section", { class: "findings", "aria-label": "Findings" }, [...found].map(([key, one]) => {
+    const place = PLACES[one.code];
+    return h("details", { "data-key": key },
+      h("summary", null, h("b", null, sentence(one.detail)), h("small", null, ` ${one.regions.join(", ")} · ${one.code}`)),
+      [one.consequence, one.remedy].filter(Boolean).map((text) => h("p", null, sentence(text).replace(/\.?$/, "."))),
+      place && h("a", { href: place[0] }, place[1]));
+  }));
+}

@@ -122,7 +122,5 @@ export function verdict(cluster, conditions) {
       text: `The replication lag is ${count(events, "event")}.` };
   }
   if (cluster.peers.length === 0) return { level: "ok", title: "One region", text: "This node has no peers." };
-  const trips = ok.map((peer) => peer.roundTripMs ?? 0), lag = Math.max(0, ...ok.map((peer) => peer.lag.seconds));
-  return { level: "ok", title: `${here.length} regions are up to date`,
-    text: `${lag > 0 ? `The highest replication lag is ${duration(lag)}.` : "There is no replication lag."} The longest round trip takes ${duration(Math.max(1, ...trips) / 1000)}.` };
+  return { level: "ok", title: `${here.length} regions are up to date`, text: "" };
 }
