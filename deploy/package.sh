@@ -69,7 +69,7 @@ fill() { # TREE
     local tree=$1 data="$root/deploy/package"
     install -D -m 755 "$binary" "$tree/usr/bin/globalstate"
     strip --strip-unneeded "$tree/usr/bin/globalstate"
-    install -D -m 644 -t "$tree/lib/systemd/system" "$data"/globalstate{.service,-proxy.service,-backup.service,-backup.timer}
+    install -D -m 644 -t "$tree/lib/systemd/system" "$data"/globalstate{{,-proxy,-backup}.service,-backup.timer}
     install -D -m 755 "$data/backup.sh" "$tree/usr/lib/globalstate/backup.sh"
     install -m 644 -t "$tree/usr/lib/globalstate" "$root/deploy/haproxy.cfg"
     install -m 755 -t "$tree/usr/lib/globalstate" "$root"/deploy/{demo,nodes,layout}.sh

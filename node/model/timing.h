@@ -1,5 +1,5 @@
-/* Where a request has spent its time. Whoever holds the request ends each period with gs_timing_lap, so the periods
- * add up to the request's duration. */
+/* Where a request has spent its time. The thread that holds the request ends each period with gs_timing_lap, so the
+ * periods add up to the request's duration. */
 #ifndef GS_NODE_MODEL_TIMING_H
 #define GS_NODE_MODEL_TIMING_H
 

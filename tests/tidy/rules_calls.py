@@ -29,7 +29,8 @@ PURE = {
 }
 COMMANDS = {"v?f?printf|f?puts": "passes users' control characters to the terminal; use node/base/system/terminal.h"}
 HTTP_CALLERS = tuple(
-    f"node/cli/{name}.c" for name in ("http_client", "request", "sender", "shards", "regions", "backend/schema_client")
+    f"node/cli/{name}.c" for name in ("http_client", "request", "sender", "shards", "regions", "backend/schema_client",
+                                      "deployment/machine_checks", "deployment/probe")
 )
 ASSERT = "vanishes with NDEBUG; return a GS_E… code, or use GS_ASSERT for a precondition (static_assert is welcome)"
 JSON_WRITERS = r"gs_json_(?!parse)\w+|gs_render_\w+|gs_document_write\w*|gs_\w+_write_(?:json|entries)"

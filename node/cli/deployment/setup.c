@@ -176,9 +176,9 @@ static int complete_trust(struct setup *setup, const char *folder) {
         gs_trust_line(region->name, &region->key, line);
         if (gs_trust_find_key(&trust, &region->key) == NULL) {
             FILE *file = fopen(setup->path, "ae");
-            const bool is_written =
-                file != NULL && fputs(text.length > 0 && text.bytes[text.length - 1] != '\n' ? "\n" : "", file) >= 0 &&
-                fputs(line, file) >= 0;
+            const bool lacks_newline = text.length > 0 && text.bytes[text.length - 1] != '\n';
+            const bool is_written = file != NULL && (!lacks_newline || fputc('\n', file) != EOF) &&
+                                    fwrite(line, strlen(line), 1, file) == 1;
             text.length = 0;
             if (file == NULL || fclose(file) != 0 || !is_written) {
                 error =
@@ -253,7 +253,7 @@ static int create_token(struct setup *setup) {
     return error;
 }
 
-/* An existing file stays as it is, so the operator must hear where it differs from a new one. Any seed will do. */
+/* An existing file stays as it is, so the operator must be told where it differs from a new one. Any seed will do. */
 static int write_settings(struct setup *setup, const char *region, const char *name, const struct gs_buffer *wanted) {
     struct gs_buffer kept = {0};
     const int error = read_file(setup, region, name, &kept);

@@ -303,7 +303,9 @@ struct gs_peer_reporter gs_service_reporter(const struct gs_service *service) {
 }
 
 uint64_t gs_reports_refresh(struct gs_reports *reports) {
-    return reports->wanted_us = gs_mono_us();
+    const uint64_t now_us = gs_mono_us();
+    reports->wanted_us = now_us;
+    return now_us;
 }
 
 uint32_t gs_reports_copy(struct gs_reports *reports, uint64_t refreshed_us, struct gs_arena *arena,

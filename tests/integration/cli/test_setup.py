@@ -19,7 +19,8 @@ PASSWORD = "pw-4711-zebra"
 
 
 def run(*arguments):
-    return subprocess.run([PROGRAM, *map(str, arguments)], env=clean_environment(), capture_output=True, text=True, timeout=120)
+    return subprocess.run([PROGRAM, *map(str, arguments)], env=clean_environment(), capture_output=True, text=True,
+                          timeout=120)
 
 
 def contents(folder):
@@ -80,8 +81,9 @@ class Setup(unittest.TestCase):
                 node.settings = install(self.out / node.region, node.directory, node.http_port, node.stream_port)
                 self.assertEqual([one for one in self.check(node.settings) if one["code"] != "database_setup"], [])
                 node.start(wait=False)
-            done = run("doctor", "--url", f"http://127.0.0.1:{cluster[US].http_port}", "--token-file", cluster.token_file,
-                       "--wait", "60", "--probe", "--ignore", "backup_old", "--ignore", "database_setup", "--ignore", "files")
+            done = run("doctor", "--url", f"http://127.0.0.1:{cluster[US].http_port}", "--wait", "60", "--probe",
+                       "--token-file", cluster.token_file,
+                       "--ignore", "backup_old", "--ignore", "database_setup", "--ignore", "files")
             self.assertEqual(done.returncode, 0, done)
             self.assertEqual(done.stdout.count(" postgres\n"), 3, done.stdout)
 
@@ -100,7 +102,8 @@ class Setup(unittest.TestCase):
             self.assertEqual(after[path], content + (f"{line}\n".encode() if path.name == "trust" else b""), path)
         new = self.out / "sa-east"
         self.assertFalse((new / "key").exists())
-        self.assertEqual([after[new / name] for name in ("trust", "jwt-secret")], [after[self.out / name] for name in ("trust", "jwt-secret")])
+        for name in ("trust", "jwt-secret"):
+            self.assertEqual(after[new / name], after[self.out / name])
         self.assertIn("GS_PROXY_BIND=:8443\n", (new / "proxy.env").read_text())
 
         done = self.setup(lines[0].replace("db.example", "other.example"), *lines[1:])
@@ -109,8 +112,10 @@ class Setup(unittest.TestCase):
 
     def test_a_bad_list_writes_nothing(self):
         good = "eu a.example sqlite:/a.db"
-        for line, cause in (("us b.example", "REGION HOST DATABASE_URL"), ("../us b.example sqlite:/b.db", "a region's name"),
-                            ("us a.example sqlite:/b.db", "repeats that of eu"), ("us b'$(id) sqlite:/b.db", "second column"),
+        for line, cause in (("us b.example", "REGION HOST DATABASE_URL"),
+                            ("../us b.example sqlite:/b.db", "a region's name"),
+                            ("us a.example sqlite:/b.db", "repeats that of eu"),
+                            ("us b'$(id) sqlite:/b.db", "second column"),
                             (f"us b.example mysql://gs:{PASSWORD}@db/gs", "third column"),
                             (f"us b.example postgres://gs:{PASSWORD}'@db/gs", "%27"),
                             ("us b.example sqlite:/b.db http://b.example", "may follow")):
@@ -119,18 +124,21 @@ class Setup(unittest.TestCase):
                 self.assertFalse(self.out.exists())
 
     def test_the_doctor_lists_all_mistakes_of_a_machine(self):
-        self.setup(*(f"{region} 127.0.0.1:{free_port()} postgres://gs:{PASSWORD}@127.0.0.1:{free_port()}/gs" for region in REGIONS))
+        self.setup(*(f"{region} 127.0.0.1:{free_port()} postgres://gs:{PASSWORD}@127.0.0.1:{free_port()}/gs"
+                     for region in REGIONS))
         folder = self.out / EU
         settings = install(folder, self.root, free_port(), free_port())
         with settings.open("a") as file:
             file.write("GS_MAX_SKEW=soon\nGS_HTTP_LOG=loud\n")
-        (self.root / "proxy.env").write_bytes((folder / "proxy.env").read_bytes().replace(b"/etc/haproxy", bytes(self.root)))
+        proxy = (folder / "proxy.env").read_text()
+        (self.root / "proxy.env").write_text(proxy.replace("/etc/haproxy", str(self.root)))
         for name in ("key", "denied"):
             (folder / name).unlink()
         (folder / "jwt-secret").chmod(0o644)
         findings = [f"{one['code']} {one['detail']}" for one in self.check(settings)]
-        for pattern in ("setting_invalid GS_MAX_SKEW", "setting_invalid GS_HTTP_LOG", "file_unusable .*/key", "file_unusable .*/denied",
-                        "secret_readable .*jwt-secret", "database_unusable ", "proxy_unusable GS_PROXY_NODE", "proxy_unusable .*globalstate.pem"):
+        for pattern in ("setting_invalid GS_MAX_SKEW", "setting_invalid GS_HTTP_LOG", "file_unusable .*/key",
+                        "file_unusable .*/denied", "secret_readable .*jwt-secret", "database_unusable ",
+                        "proxy_unusable GS_PROXY_NODE", "proxy_unusable .*globalstate.pem"):
             self.assertRegex("\n".join(findings), f"(?m)^{pattern}")
         self.assertEqual(len(findings), 8, findings)
         self.assertFalse((self.root / "data").exists())

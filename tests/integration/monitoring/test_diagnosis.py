@@ -45,7 +45,7 @@ class Waits(unittest.TestCase):
             moved = us.call_linked("PATCH", "/state/sword/s1", {"ops": [GAIN]},
                                    {"traceparent": f"00-{TRACE}-00f067aa0ba902b7-01", "X-Request-Id": "moved"})
             self.assertGreaterEqual(waits(moved)["home"], DELAY_MS)
-            spent = us.call_linked("PATCH", "/state/vault/v1", {"ops": [{"op": "increment", "path": "/gold", "by": -1050}]})
+            spent = us.call_linked("PATCH", "/state/vault/v1", {"ops": [{**GAIN, "path": "/gold", "by": -1050}]})
             self.assertGreaterEqual(waits(spent)["rights"], DELAY_MS)
             stored = us.write("note/n1", GAIN, headers={"Stored-In": "2"})
             self.assertGreaterEqual(waits(stored)["regions"], DELAY_MS)
@@ -116,7 +116,7 @@ class Storage(unittest.TestCase):
             self.assertIsNone(report["estimatedBytesAtRetention"], "the boss is retained forever")
 
     def test_postgresql_reports_its_tables(self):
-        with Postgres() as server, Cluster(PROGRAM, [EU], DATABASE_URL=server.url(), GS_RETENTION="combat=7d") as cluster:
+        with Postgres() as db, Cluster(PROGRAM, [EU], DATABASE_URL=db.url(), GS_RETENTION="combat=7d") as cluster:
             tables = {one["name"]: one for one in self.fill(cluster[EU])["tables"] if not one["file"]}
             self.assertEqual((tables["delta_log"]["kind"], tables["audit_log"]["kind"]), ("history", "audit"))
             self.assertGreater(tables["delta_log"]["bytes"], 20 * 60_000)

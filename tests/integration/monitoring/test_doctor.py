@@ -29,12 +29,14 @@ def url(node):
     return f"http://127.0.0.1:{node.http_port}"
 
 
-def prepare(cluster):
+def create(**settings):
+    cluster = Cluster(PROGRAM, start=False, node_type=StrongNode, GS_SUSPEND_AFTER="20000", **settings)
     cluster.write(cluster.token_file, token(secret=SECRET))
     for node in cluster:
         node.denied = os.path.join(node.directory, "denied")
         cluster.write(node.denied, "")
         node.extra.update(GS_PUBLIC_URL=url(node), JWT_DENY_FILE=node.denied, JWT_SECRET=SECRET)
+    return cluster
 
 
 def doctor(cluster, *options, region=EU):
@@ -57,8 +59,7 @@ def notices(node):
 
 class Doctor(unittest.TestCase):
     def test_a_sound_cluster_has_no_finding_until_it_changes(self):
-        with Cluster(PROGRAM, start=False, node_type=StrongNode, GS_SUSPEND_AFTER="20000", GS_RETENTION="*=365d") as cluster:
-            prepare(cluster)
+        with create(GS_RETENTION="*=365d") as cluster:
             cluster[US].extra["GS_RETENTION"] = "*=8760h"
             cluster.start()
             cluster.wait_linked()
@@ -73,7 +74,8 @@ class Doctor(unittest.TestCase):
             self.assertEqual([notices(node) for node in cluster], [set()] * 3)
             cluster.wait_converged()
             self.assertEqual(cluster[US].call("GET", "/state/globalstate-probe").json["items"], [])
-            self.assertEqual(cluster[EU].call("GET", "/doctor", bearer=token(scope="sync:read", secret=SECRET)).status, 403)
+            reader = token(scope="sync:read", secret=SECRET)
+            self.assertEqual(cluster[EU].call("GET", "/doctor", bearer=reader).status, 403)
 
             def revoke(node):
                 cluster.write(node.denied, "sub:thief\n")
@@ -91,8 +93,7 @@ class Doctor(unittest.TestCase):
             self.assertIn(("region_unchecked", AP), found(doctor(cluster)))
 
     def test_all_mistakes_are_listed_at_once(self):
-        with Postgres() as server, Cluster(PROGRAM, start=False, node_type=StrongNode, GS_SUSPEND_AFTER="20000") as cluster:
-            prepare(cluster)
+        with Postgres() as server, create() as cluster:
             for region in (EU, US):
                 cluster[region].extra["DATABASE_URL"] = server.create(region.replace("-", "_"))
             cluster[EU].extra["GS_SQL_STATES"] = "players"
@@ -102,7 +103,8 @@ class Doctor(unittest.TestCase):
                 node.start(wait=False)
             for node in cluster:
                 node.wait_ready()
-            wait_for("eu-west notices the differences by itself", lambda: notices(cluster[EU]) == {"settings_differ", "token_keys_differ"})
+            wait_for("eu-west notices the differences by itself",
+                     lambda: notices(cluster[EU]) == {"settings_differ", "token_keys_differ"})
             cluster[EU].write("player/ada", GAIN)
             report = doctor(cluster, "--probe", "--ignore", "backup_old")
             self.assertEqual(found(report), [
