@@ -39,6 +39,14 @@ def code_of(answer: Answer) -> Optional[str]:
     return answer.json.get("code") if answer.status >= 400 else None
 
 
+def check_timing(answer: Answer, actor: str) -> None:
+    """A player gets no Server-Timing. Its parts add up to its total, apart from their rounding."""
+    header = answer.headers.get("server-timing")
+    if header is not None:
+        *parts, total = (float(part.split("=")[1]) for part in header.split(","))
+        assert not actor.startswith("player:") and abs(sum(parts) - total) <= 1.1, f"{actor} got {header}"
+
+
 class Regions:
     def __init__(self, program: str, patience: float) -> None:
         self.patience = patience  # seconds that a wait may take
@@ -134,6 +142,7 @@ class Regions:
             answer = client.call(method, path, msgpack(body), {**fields, "Content-Type": "application/msgpack"}, bearer)
         else:
             answer = client.call(method, path, body, fields, bearer)
+        check_timing(answer, actor)
         if answer.status in (200, 201, 204):
             self.usage.note(method, path, body)
         self.used_at[region] = time.monotonic()

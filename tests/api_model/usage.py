@@ -7,6 +7,8 @@ CLIENT_SCOPES = ("state:read", "state:write", "events:read", "events:write")
 ROUTES_WITH_PARAMETERS = ("GET /state/{type}/{id}/entries",)  # each parameter is another kind of read
 EXEMPT = {
     "GET /analytics/events": "estimates for the whole node",
+    "GET /analytics/requests": "estimates for the whole node",
+    "GET /analytics/storage": "estimates for the whole node",
     "GET /analytics/state": "estimates for the whole node",
     "GET /state/{type}/{id}/stability": "describes the node's cleanup, which no client can predict",
     "op takeover": "only nodes write it",

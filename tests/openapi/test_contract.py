@@ -29,7 +29,7 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
              "listParkedEvents", "retryParkedEvents", "drainRegion", "endDrain", "confirmDisk", "getMe",
              "listActions", "getAction", "putAction", "deleteAction", "callAction", "listTimers",
              "listActionErrors", "suspendPeer", "unfenceRegion", "listRevisions", "deployRevision", "storeRevisionPart",
-             "getRevisionPart"}
+             "getRevisionPart", "getLoadAnalytics", "getRequestAnalytics", "getStorageAnalytics", "getDoctor"}
 
 # Another region that holds rights (test_bounded_counter.py), a disk that is away (test_waits.py), 100,000 bans
 # (tests/unit/test_bans.c), a long past (test_rules_check.py), or many aggregates (tests/unit/test_core_index.c).
@@ -862,18 +862,19 @@ class Everything(unittest.TestCase):
                 answer = server.call(method, path, None if operation.body is None else {})
                 self.contract.check(method, path, answer)
                 if method != "HEAD" and (answer.status != 503 or answer.json["code"] != "starting"):
-                    served.add(path.split("?")[0].split("/")[1])
+                    served.add(path if path.startswith("/analytics") else path.split("?")[0].split("/")[1])
         self.assertEqual(served, {"", "audit", "bans", "cluster", "dashboard", "erasures", "forks", "health", "metrics",
                                   "openapi", "openapi.json", "peers", "quarantine", "rules", "schema", "subjects",
-                                  "sync", "violations"})
+                                  "sync", "violations", "doctor", "/analytics/load", "/analytics/requests"})
 
     def test_8_identity_without_authentication(self):
         with Server(PROGRAM, "auth=off") as server:
             self.assertEqual(server.call("GET", "/me").json, {"subject": "anonymous"})
             self.assertEqual(server.call("GET", "/me", bearer="player:ada").status, 401)
-            answer = server.call("GET", "/me", headers={"Host": "other.example"})
-            self.contract.check("GET", "/me", answer)
-            self.assertEqual(answer.status, 403)
+            for path in ("/me", "/analytics/load"):
+                answer = server.call("GET", path, headers={"Host": "other.example"})
+                self.contract.check("GET", path, answer)
+                self.assertEqual(answer.status, 403)
 
     def test_8_a_shard_rejects_requests_of_other_shards(self):
         with Server(PROGRAM, "secret=" + SECRET, "shard=1/3") as server:

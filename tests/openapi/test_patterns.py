@@ -106,6 +106,10 @@ CASES = {
     "getStateAnalytics": reads(OK, "/analytics/state", "/analytics/state?scope=cluster")
     + of_type("/analytics/state?type={}"),
     "getEventAnalytics": reads(403, "/analytics/events"),
+    "getLoadAnalytics": reads(OK, "/analytics/load"),
+    "getRequestAnalytics": reads(403, "/analytics/requests"),
+    "getStorageAnalytics": reads(403, "/analytics/storage"),
+    "getDoctor": reads(403, "/doctor"),
     "listAudit": reads(FILTERED, "/audit?limit=1000", "/audit?kind=write", "/audit?kind=admin", "/audit?kind=read",
                        "/audit?subject=foreignoperator", "/audit?target=/state/player/ada"),
     "exportSubject": reads(FILTERED, "/subjects/foreignoperator/export", "/subjects/server/export",

@@ -96,7 +96,8 @@ void gs_timing_write_header(const struct gs_request *request, struct gs_buffer *
             *at++ = ' ';
         }
     }
-    at = put_ms((char *)memcpy(at, total, sizeof total) + sizeof total - 1, timing->mark_us - request->begun_us);
+    at = put_ms((char *)memcpy(at, total, sizeof total) + sizeof total - 1,
+                timing->mark_us - request->begun_us - timing->us[GS_TIMING_IDLE]);
     *at++ = '\r';
     *at++ = '\n';
     gs_buffer_append(out, line, (size_t)(at - line));

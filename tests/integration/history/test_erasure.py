@@ -78,6 +78,7 @@ class Erasure(unittest.TestCase):
         records = [item["aggregateId"] for item in self.ok(node, "GET", "/state/gs.violation")["items"]]
         for path in ("/state/hero", "/state/hero?where=/name:gt:A", "/events?limit=1000", "/history?actor=game-2",
                      "/events/guild/g", "/conflicts", "/violations", "/subjects/game-2/export", "/analytics/state",
+                     "/analytics/requests", "/analytics/storage",
                      "/state/gs.violation", "/audit", *(f"/state/gs.violation/{name}" for name in records),
                      *(f"/events/gs.violation/{name}" for name in records)):
             self.assertNotRegex(json.dumps(self.ok(node, "GET", path)), MARK + '|"rule": "maxSize"', path)

@@ -65,7 +65,7 @@ class Waits(unittest.TestCase):
             self.assertGreaterEqual(sum(one["waits"].get("home", 0) for one in intervals), DELAY_MS)
 
     def test_lua_players_errors_and_reads(self):
-        source = """function run(ctx) for i = 1, 20000 do end
+        source = """function run(ctx) local t = {} for i = 1, 5000 do t[i] = "n" .. i end
                     ctx.change("t", "x", {{op = "increment", path = "/n", by = 1}}) end"""
         with Cluster(PROGRAM, [EU]) as cluster:
             node = cluster[EU]
@@ -78,12 +78,16 @@ class Waits(unittest.TestCase):
                 for bearer in (token("ada", "player"), token(scope="events:read", aggregates=["t/*"])):
                     self.assertEqual(node.call("GET", path, bearer=bearer).status, 403)
 
+            self.assertEqual(node.call("GET", "/analytics/load", bearer=token("ada", "player")).status, 403)
             node.write("t/rare", GAIN)
             client = node.client()
             for aggregate in ["t/x"] * 600 + ["t/rare"] * 5 + ["t/missing"] * 3:
                 client.call("GET", "/state/" + aggregate)
             client.close()
             self.assertEqual(node.call("GET", "/analytics/requests").json["mostRead"][0]["aggregateId"], "x")
+            self.assertEqual(node.call("POST", "/state/t/x/erase", {"reason": "a request"}).status // 100, 2)
+            for path in ("/analytics/requests", "/analytics/storage"):
+                self.assertNotIn(b'"x"', node.call("GET", path).body)
             intervals = node.call("GET", "/analytics/load").json["intervals"]
             self.assertEqual([sum(one[name] for one in intervals) for name in ("rejected", "failed")], [3, 0])
 

@@ -38,6 +38,7 @@ SHOWING = {
     "/actions/{action}": ["/actions/" + NAME],
     "/analytics/events": ["?window=1h"],
     "/analytics/state": ["?window=1h"],
+    "/analytics/storage": [""],
     "/bans": [""],
     "/erasures": [""],
     "/events": [""],
@@ -64,7 +65,7 @@ SHOWING = {
 OTHERS = {
     **{path: [""] for path in ("/", "/cluster", "/cluster/digest", "/conflicts", "/health", "/health/live",
                                "/health/ready", "/me", "/openapi.json", "/peers", "/quarantine", "/revisions", "/sync",
-                               "/openapi/game-servers.json", "/violations")},
+                               "/openapi/game-servers.json", "/violations", "/doctor", "/analytics/load")},
     **{"/state/{type}/{id}/" + part: [f"{HERO}/{part}"] for part in ("conflicts", "erase", "home", "stability")},
     "/actions/{action}/errors": [f"/actions/{NAME}/errors"],
     "/dashboard/{file}": ["/dashboard/index.html"],
@@ -74,7 +75,7 @@ OTHERS = {
     "/sync/{syncId}": ["/sync/1"],
 }
 # These routes record requests, or list removed writes so that an operator can repeat them.
-RECORDS = {"/audit", "/forks", "/forks/{forkOrigin}"}
+RECORDS = {"/analytics/requests", "/audit", "/forks", "/forks/{forkOrigin}"}
 PERIODIC = {"/metrics"}  # a background job refreshes the subscriptions' lags
 
 
