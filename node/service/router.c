@@ -53,8 +53,12 @@ static bool path_matches(const char *path, const struct gs_target *target) {
 /* The route, or NULL; then `ret_allowed` says which methods the path knows: none, and there is no such path. */
 static const struct gs_route *find_route(const struct gs_request *request, uint32_t *ret_allowed) {
     const struct gs_route *end = gs_routes + gs_route_count;
+    const struct gs_slice *first = request->target.segments;
+    /* No path begins with a parameter, so the first letter rules out most routes. */
+    const uint8_t letter = request->target.segment_count > 0 && first->length > 0 ? first->bytes[0] : '\0';
     for (const struct gs_route *route = gs_routes; route < end; route++) {
-        if ((route->methods & request->method) != 0 && path_matches(route->path, &request->target)) {
+        if ((uint8_t)route->path[1] == letter && (route->methods & request->method) != 0 &&
+            path_matches(route->path, &request->target)) {
             return route;
         }
     }
