@@ -37,6 +37,11 @@ void gs_start_warn_of_two_keys(const struct gs_trust *trust) {
     }
 }
 
+static bool is_loopback(const char *address) {
+    return strncmp(address, "127.", 4) == 0 || strncmp(address, "localhost:", 10) == 0 ||
+           strncmp(address, "[::1]:", 6) == 0;
+}
+
 void gs_start_warn_of_settings(const struct gs_serve_config *config, const struct gs_trust *trust) {
     if (config->two_secrets) {
         gs_log(GS_LOG_WARNING, "setting_unused",
@@ -53,9 +58,17 @@ void gs_start_warn_of_settings(const struct gs_serve_config *config, const struc
     if (config->fence_after_ms != 0 && config->suspend_after_ms == 0) {
         gs_log(GS_LOG_WARNING, "setting_unused", "GS_FENCE_AFTER is ignored, because GS_SUSPEND_AFTER is not set");
     }
-    const char *http = config->server_addr;
-    if (config->has_default_gossip_addr && trust->count == 1 &&
-        (strncmp(http, "127.", 4) == 0 || strncmp(http, "localhost:", 10) == 0 || strncmp(http, "[::1]:", 6) == 0)) {
+    if (is_loopback(config->trusted_proxies) && strchr(config->trusted_proxies, ',') == NULL &&
+        !is_loopback(config->server_addr)) {
+        gs_log(GS_LOG_WARNING, "http_exposed",
+               "the proxy is on this machine, but SERVER_ADDR is %s, so other machines can bypass it without TLS",
+               config->server_addr);
+    }
+    if (is_loopback(config->advertise_addr) && config->seed_count > 0 && !is_loopback(config->seeds[0])) {
+        gs_log(GS_LOG_WARNING, "advertise_local", "GS_ADVERTISE_ADDR is %s, which other machines cannot reach",
+               config->advertise_addr);
+    }
+    if (config->has_default_gossip_addr && trust->count == 1 && is_loopback(config->server_addr)) {
         gs_log(GS_LOG_WARNING, "gossip_exposed",
                "HTTP is limited to this machine and the region has no peers, but GOSSIP_ADDR is %s, which means all "
                "interfaces; set GOSSIP_ADDR=127.0.0.1:8089 until you add a region",

@@ -30,6 +30,15 @@ static uint64_t common_divisor(uint64_t a, uint64_t b) {
     return a;
 }
 
+/* The types with a longer retention keep records before the base. */
+static uint64_t removed_for_all(const struct gs_base *base) {
+    uint64_t position = gs_base_floor(base, gs_slice_make(GS_FLOOR_OTHERS, sizeof GS_FLOOR_OTHERS - 1));
+    for (uint32_t i = 0; i < base->floor_count; i++) {
+        position = base->floors[i].position < position ? base->floors[i].position : position;
+    }
+    return position;
+}
+
 /* A stride near the golden ratio spreads every beginning of the sequence evenly. One that has no divisor in common with
  * the count repeats no position. */
 int gs_log_sample(struct gs_history_reader *reader, struct gs_log_sample *sample) {
@@ -39,7 +48,8 @@ int gs_log_sample(struct gs_history_reader *reader, struct gs_log_sample *sample
     const uint64_t end_ms = gs_mono_ms() + GS_LOG_SAMPLE_MS;
     int error = reader->methods->extent(reader, &last, &(uint64_t){0});
     error = error != 0 ? error : reader->methods->base(reader, &base);
-    const uint64_t count = last > base.position ? last - base.position : 0;
+    const uint64_t removed = removed_for_all(&base);
+    const uint64_t count = last > removed ? last - removed : 0;
     uint64_t stride = (uint64_t)((double)count * 0.6180339887) + 1;
     while (count > 0 && common_divisor(count, stride) != 1) {
         stride++;

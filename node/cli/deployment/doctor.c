@@ -215,6 +215,7 @@ int gs_cli_doctor(int argc, char **argv) {
         gs_machine_check(settings != NULL || has_environment ? settings : GS_PACKAGE_SETTINGS, &own);
         add_own(&doctor, &own);
     }
+    gs_http_unauthorized_count = 0; /* the findings explain a rejected token */
     status = status != 0 ? status : report(&doctor);
     gs_buffer_close(&doctor.regions);
     gs_buffer_close(&doctor.findings);

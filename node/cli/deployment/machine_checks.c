@@ -6,6 +6,7 @@
 #include "node/cli/deployment/settings_file.h"
 #include "node/cli/files.h"
 #include "node/cli/http_client.h"
+#include "node/cli/request.h"
 #include "node/cli/start_checks.h"
 #include "node/cli/token_keys.h"
 #include "node/front/listen.h"
@@ -23,6 +24,7 @@
 #include <libgen.h>
 #include <limits.h>
 #include <netdb.h>
+#include <openssl/pem.h>
 #include <pwd.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -30,7 +32,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { MISTAKES_MAX = 200 };
+enum { MISTAKES_MAX = 200, START_POLLS = 6, START_POLL_MS = 500, CERTIFICATE_DAYS_MIN = 7 };
 
 #define TEXT(slice) (int)(slice).length, (const char *)(slice).bytes
 #define FINDING(out, ...) gs_setup_finding_add(out, NULL, __VA_ARGS__)
@@ -62,6 +64,23 @@ static void load_settings(const char *path, struct gs_slice text, struct gs_buff
     gs_key_variable_take();
 }
 
+static void check_expiry(const char *file, struct gs_slice pem, struct gs_buffer *out) {
+    BIO *input = BIO_new_mem_buf(pem.bytes, (int)pem.length);
+    X509 *certificate = input != NULL ? PEM_read_bio_X509(input, NULL, NULL, NULL) : NULL;
+    int days = 0;
+    int seconds = 0;
+    if (certificate == NULL || ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(certificate)) != 1) {
+        FINDING(out, "proxy_unusable", "the certificate in %s cannot be read", file);
+    } else if (days < 0 || seconds < 0) {
+        FINDING(out, "proxy_unusable", "the certificate in %s has expired", file);
+    } else if (days < CERTIFICATE_DAYS_MIN) {
+        FINDING(out, "certificate_ending", "the certificate in %s expires in %d hours", file,
+                days * 24 + seconds / 3600);
+    }
+    X509_free(certificate);
+    BIO_free(input);
+}
+
 static void check_proxy(const char *path, struct gs_slice node, struct gs_buffer *out) {
     char file[PATH_MAX];
     struct gs_buffer text = {0};
@@ -88,6 +107,8 @@ static void check_proxy(const char *path, struct gs_slice node, struct gs_buffer
     } else if (file[0] != '\0' && (pem.length == 0 || memmem(pem.bytes, pem.length, "BEGIN CERTIFICATE", 17) == NULL ||
                                    memmem(pem.bytes, pem.length, "PRIVATE KEY", 11) == NULL)) {
         FINDING(out, "proxy_unusable", "%s must contain the certificate chain and its private key", file);
+    } else if (file[0] != '\0') {
+        check_expiry(file, gs_contents_of(&pem), out);
     }
     gs_buffer_close(&pem);
     gs_buffer_close(&text);
@@ -212,7 +233,13 @@ static int try_listening(const char *address, struct gs_problem *problem) {
 static void check_addresses(const struct gs_serve_config *config, struct gs_buffer *out) {
     struct gs_problem problem = {0};
     int error = try_listening(config->server_addr, &problem);
-    const bool runs = error == GS_EBUSY && is_running(config);
+    bool runs = false;
+    for (int i = 0; i < START_POLLS && !runs &&
+                    (error == GS_EBUSY || try_listening(config->gossip_addr, &(struct gs_problem){0}) == GS_EBUSY);
+         i++) {
+        gs_cli_pause(i > 0 ? START_POLL_MS : 0); /* a starting node opens its ports one after the other */
+        runs = is_running(config);
+    }
     if (error != 0 && !runs) {
         FINDING(out, "address_unusable", "SERVER_ADDR: %s", problem.detail);
     }
@@ -243,9 +270,10 @@ static void check_database(const struct gs_serve_config *config, struct gs_buffe
     struct gs_problem problem = {0};
     const struct gs_store_engine *engine = gs_store_engine_of(config->database_url, &problem);
     if (engine == NULL ||
-        (engine->check_server != NULL && engine->check_server(config->database_url, warn_of_database, &problem) != 0) ||
-        gs_store_cluster_look(config->database_url, "GS_CLUSTER", config->cluster, &problem) != 0) {
+        (engine->check_server != NULL && engine->check_server(config->database_url, warn_of_database, &problem) != 0)) {
         FINDING(out, "database_unusable", "%s", problem.detail);
+    } else if (gs_store_cluster_look(config->database_url, "GS_CLUSTER", config->cluster, &problem) != 0) {
+        FINDING(out, "setting_invalid", "%s", problem.detail);
     }
     if (config->has_default_store && gs_former_database_find(config->data_dir)) {
         FINDING(out, "database_unusable", "DATABASE_URL is not set, but the data directory was used with PostgreSQL");

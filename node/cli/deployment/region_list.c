@@ -12,6 +12,11 @@
 static const char blanks[] = " \t\r";
 static const char host_characters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:[]";
 
+const char *gs_listed_proxy_port(const struct gs_listed_region *region) {
+    const char *port = strrchr(region->url + strlen("https:"), ':');
+    return port != NULL && strchr(port, ']') == NULL ? port : ":443";
+}
+
 static int read_address(const char *host, struct gs_listed_region *region, struct gs_problem *problem) {
     const char *colon = strrchr(host, ':');
     const bool has_port = colon != NULL && strchr(colon, ']') == NULL;
@@ -49,6 +54,11 @@ static int read_extra(const char *word, struct gs_listed_region *region, struct 
                                             "which a space is %%20");
 }
 
+static bool has_taken_port(const struct gs_listed_region *region) {
+    const char *port = strrchr(region->address, ':');
+    return strcmp(port, gs_listed_proxy_port(region)) == 0 || strcmp(port, ":8087") == 0 || strcmp(port, ":8088") == 0;
+}
+
 static int read_line(char *line, struct gs_region_list *list, struct gs_problem *problem) {
     char *rest = NULL;
     const char *name = strtok_r(line, blanks, &rest);
@@ -71,6 +81,11 @@ static int read_line(char *line, struct gs_region_list *list, struct gs_problem 
     error = error != 0 ? error : read_database(region.database_url, problem);
     for (const char *word; error == 0 && (word = strtok_r(NULL, blanks, &rest)) != NULL && word[0] != '#';) {
         error = read_extra(word, &region, problem);
+    }
+    if (error == 0 && has_taken_port(&region)) {
+        error = gs_problem_set(problem, GS_EINVAL, NULL,
+                               "the second column's port is for replication, and must differ from 8087, 8088 and the "
+                               "port of the clients' URL");
     }
     for (const struct gs_listed_region *other = list->regions; error == 0 && other < list->regions + list->count;
          other++) {

@@ -23,5 +23,7 @@ struct gs_region_list {
 
 /* Returns 0, or an error whose problem names the line, but quotes no database URL. */
 int gs_region_list_read(const char *path, struct gs_region_list *list, struct gs_problem *problem);
+/* Returns ":PORT" of the region's URL. */
+const char *gs_listed_proxy_port(const struct gs_listed_region *region);
 
 #endif

@@ -12,6 +12,7 @@
 #include "node/cli/deployment/settings_file.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
+#include "node/store/engine.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -301,7 +302,6 @@ static int write_node_settings(struct setup *setup, const struct gs_listed_regio
 
 static int write_proxy_settings(struct setup *setup, const struct gs_listed_region *region) {
     const struct gs_slice template = gs_contents_of(&setup->template);
-    const char *port = strrchr(region->url + strlen("https:"), ':');
     struct gs_buffer text = {0};
     gs_buffer_printf(&text,
                      "# Settings of globalstate-proxy.service. The head of haproxy.cfg describes them all.\n"
@@ -312,8 +312,7 @@ static int write_proxy_settings(struct setup *setup, const struct gs_listed_regi
                      "# Add the address of your Prometheus server, after a space.\n"
                      "GS_PROXY_METRICS_FROM='127.0.0.1'\n"
                      "GS_CORS_ORIGINS='%.*s'\n",
-                     port != NULL && strchr(port, ']') == NULL ? port : ":443", region->url,
-                     TEXT(gs_settings_find(template, "SERVER_ADDR")),
+                     gs_listed_proxy_port(region), region->url, TEXT(gs_settings_find(template, "SERVER_ADDR")),
                      TEXT(gs_settings_find(template, "GS_CORS_ORIGINS")));
     const int error = write_settings(setup, region->name, "proxy.env", &text);
     gs_buffer_close(&text);
@@ -347,6 +346,12 @@ static int write_region(struct setup *setup, const struct gs_listed_region *regi
         gs_print("%s has the files for /etc/globalstate on %.*s%s\n", path_of(setup, region->name, ""),
                  (int)(strrchr(region->address, ':') - region->address), region->address,
                  has_key ? "" : "; put its own key there as `key`");
+    }
+    for (const struct gs_listed_region *other = setup->list.regions; is_new && other < region; other++) {
+        if (gs_store_file(region->database_url) == NULL && strcmp(other->database_url, region->database_url) == 0) {
+            gs_print("%s and %s have the same database URL; it must lead to a separate database on each machine\n",
+                     other->name, region->name);
+        }
     }
     if (error == 0 && setup->trust.count > 0 && gs_trust_find_key(&setup->trust, &region->key) == NULL) {
         char line[GS_TRUST_LINE_SIZE];

@@ -42,6 +42,7 @@ static const struct {
     {"GS_MAX_SKEW", "some regions quarantine events that others apply"},
     {"GS_JWT_AUDIENCE", "a token that one region accepts can get 401 in another"},
     {"GS_JWT_ISSUER", "a token that one region accepts can get 401 in another"},
+    {"JWT_DENY_FILE", "a region without it needs a restart to revoke a token"},
 };
 
 static struct gs_slice setup_of(const struct gs_region_report *report, const char *member) {
@@ -173,8 +174,9 @@ static void check_region(const struct examination *all, uint32_t index, struct g
     const int64_t backup_s = gs_item_integer(gs_map_get(report->body, "backupAgeSeconds"));
     if (report->body.length == 0) {
         gs_setup_finding_add(out, region, "region_unchecked",
-                             report->is_linked ? "%s has sent no report to %s; it may run an earlier release"
-                                               : "%s has no direct link to %s",
+                             report->is_linked
+                                 ? "%s has sent no report to %s; its link is failing, or it runs an earlier release"
+                                 : "%s has no direct link to %s",
                              region, own);
         return;
     }

@@ -89,7 +89,7 @@ class Setup(unittest.TestCase):
 
     def test_a_later_region_changes_only_the_trust_files(self):
         lines = [f"{region} {region}.example postgres://gs:{PASSWORD}@db.example/gs" for region in REGIONS]
-        self.setup(*lines)
+        self.assertIn("same database URL", self.setup(*lines).stdout)
         before = contents(self.out)
         self.setup(*lines)
         self.assertEqual(contents(self.out), before)
@@ -118,6 +118,7 @@ class Setup(unittest.TestCase):
                             ("us b'$(id) sqlite:/b.db", "second column"),
                             (f"us b.example mysql://gs:{PASSWORD}@db/gs", "third column"),
                             (f"us b.example postgres://gs:{PASSWORD}'@db/gs", "%27"),
+                            ("us b.example:443 sqlite:/b.db", "port is for replication"),
                             ("us b.example sqlite:/b.db http://b.example", "may follow")):
             with self.subTest(line):
                 self.assertRegex(self.setup(good, line, status=1).stderr, f"line 2: .*{cause}")
@@ -142,6 +143,14 @@ class Setup(unittest.TestCase):
             self.assertRegex("\n".join(findings), f"(?m)^{pattern}")
         self.assertEqual(len(findings), 8, findings)
         self.assertFalse((self.root / "data").exists())
+
+        pem = self.root / "globalstate.pem"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-days", "2", "-subj", "/CN=eu",
+                        "-keyout", pem, "-out", pem], check=True, capture_output=True)
+        with settings.open("a") as file:
+            file.write("GS_SEEDS=[2001:db8::1]:8089\nSERVER_ADDR=[2001:db8::2]:8087\n")
+        self.assertLessEqual({"certificate_ending", "advertise_local", "http_exposed"},
+                             {one["code"] for one in self.check(settings)})
 
 
 if __name__ == "__main__":

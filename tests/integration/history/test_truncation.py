@@ -63,6 +63,10 @@ class Truncation(unittest.TestCase):
         self.gone(*check("combat", 1, since=self.before))
         self.assertEqual(self.call(*check("player", gone + 4, since=self.before)).json["breaches"], 6)
 
+    def test_the_storage_report_includes_retained_records_before_the_base(self):
+        types = {one["aggregateType"]: one for one in self.call("GET", "/analytics/storage").json["types"]}
+        self.assertGreater(types["player"]["estimatedBytes"], 100 * self.total)
+
     def test_what_is_gone_and_what_is_left(self):
         gone = self.total
         self.assertEqual(self.call("GET", "/events/combat/a").json, {"events": [], "next": None, "gone": gone})
