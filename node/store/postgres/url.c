@@ -5,6 +5,13 @@
 
 #include <string.h>
 
+/* True if `cause` quotes an unknown parameter that cannot be a part of a password. */
+static bool names_a_parameter(const char *url, const char *cause) {
+    const char *query = strchr(url, '?');
+    return strstr(cause, "invalid URI query parameter") == cause && query != NULL && strchr(query, '@') == NULL &&
+           strstr(query, "password") == NULL;
+}
+
 int gs_postgres_check_url(const char *url, struct gs_problem *problem) {
     char *message = NULL;
     PQconninfoOption *options = PQconninfoParse(url, &message);
@@ -18,10 +25,11 @@ int gs_postgres_check_url(const char *url, struct gs_problem *problem) {
             cause = "the host contains an @";
         }
     }
-    const int error = cause == NULL ? 0
-                                    : gs_problem_set(problem, GS_EINVAL, "DATABASE_URL",
-                                                     "the URL is invalid (%.*s); " GS_PG_ENCODING_ADVICE,
-                                                     (int)strcspn(cause, ":\"\n"), cause);
+    const int error =
+        cause == NULL
+            ? 0
+            : gs_problem_set(problem, GS_EINVAL, "DATABASE_URL", "the URL is invalid (%.*s); " GS_PG_ENCODING_ADVICE,
+                             (int)strcspn(cause, names_a_parameter(url, cause) ? "\n" : ":\"\n"), cause);
     PQconninfoFree(options);
     PQfreemem(message);
     return error;

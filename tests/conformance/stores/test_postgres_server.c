@@ -102,6 +102,13 @@ static void test_nobody_there(void **state) {
     assert_null(strstr(problem.detail, "secret"));
     assert_int_equal(gs_store_open("postgres://u@h/x?nonsense=1", &store, &problem), GS_EINVAL);
     assert_non_null(strstr(problem.detail, "nonsense"));
+    static const char *const spilled[] = {"postgres://u:se%cret@h/x", "postgres://u:se/?cret=1@h/x",
+                                          "postgres://u@h/x?password=se&cret=1", "postgres://u:se@cret@h/x",
+                                          "postgres://u:cret/se@h/x"};
+    for (size_t i = 0; i < sizeof spilled / sizeof spilled[0]; i++) {
+        assert_int_equal(gs_store_open(spilled[i], &store, &problem), GS_EINVAL);
+        assert_null(strstr(problem.detail, "cret"));
+    }
 }
 
 static void test_shown_url(void **state) {
