@@ -238,6 +238,7 @@ class Status(Cli):
 class Settings(Cli):
     def serve(self, *flags, **settings):
         """`serve` that must end by itself; what is None is not set."""
+        settings.setdefault("JWT_SECRET", "u7Kd2PwX9aLq4ZtB6nVh1RcM8yEs3GjF")  # the usual one causes a warning
         self.node.extra.update(settings)
         environment = {name: value for name, value in self.node.environment().items() if name not in os.environ}
         done = self.cluster.run("serve", *flags, timeout=20, **environment)

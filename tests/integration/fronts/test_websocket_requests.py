@@ -98,7 +98,7 @@ class OneNode(Case):
                 self.assertEqual((response["status"], response.get("body")),
                                  (over_http.status, over_http.json if over_http.body else None))
                 varying = ("date", "connection", "content-length", "causal-token", "ratelimit-remaining",
-                           "ratelimit-reset", "cache-status")
+                           "ratelimit-reset", "cache-status", "server-timing")
                 ours = {name.lower(): value for name, value in response["headers"].items()}
                 self.assertEqual({name: value for name, value in ours.items() if name not in varying},
                                  {name: value for name, value in over_http.headers.items() if name not in varying})
