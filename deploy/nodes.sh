@@ -128,12 +128,12 @@ node_start() {
     mkdir -p "$cluster/$node/data"
     rm -f "$cluster/$node/pid"
     if [[ $(cat "$cluster/store" 2>/dev/null) == postgres ]]; then
-        database=("DATABASE_URL=$(postgres_url "${node%/[ab]}")")
+        database=(GS_SQL_LAYOUT=compact "DATABASE_URL=$(postgres_url "${node%/[ab]}")")
     fi
     if [[ -f $cluster/redis ]]; then cache=("REDIS_URL=$(redis_url "$region")"); fi
     if has_standbys; then role=(GS_STANDBY=on); fi
     if has_shards; then role+=("GS_SHARD=$shard/$(<"$cluster/shards")"); fi
-    env -i PATH="$PATH" GS_SQL_LAYOUT=compact "${given[@]}" "${database[@]}" "${cache[@]}" "${role[@]}" \
+    env -i PATH="$PATH" "${database[@]}" "${given[@]}" "${cache[@]}" "${role[@]}" \
         GS_REGION="$region" GS_CLUSTER=demo GS_LOCATION="${location[$region]}" \
         SERVER_ADDR="127.0.0.1:$(node_port "$node")" STREAM_ADDR="127.0.0.1:$(stream_port "$node")" \
         GOSSIP_ADDR="127.0.0.1:$(gossip_port "$node")" \
