@@ -157,7 +157,6 @@ process_tests = [
   ['return', files('membership/test_return.py'), ['Return'], 400],
   ['lost_writes', files('membership/test_lost_writes.py'), [], 240],
   ['repeat_rules', files('membership/test_repeat.py'), ['Rules'], 240],
-  ['repeat_proof', files('membership/test_repeat.py'), ['Proof'], 240],
   ['repeat_later', files('membership/test_repeat.py'), ['LaterChanges'], 240],
   ['suspension_standbys', files('membership/test_suspension_features.py'), ['Standbys'], 600],
   ['suspension_drains', files('membership/test_suspension_features.py'), ['Drains'], 600],
@@ -199,7 +198,7 @@ process_tests = [
   ['missing_homes', files('monitoring/test_missing_homes.py'), [], 180],
   ['watching', files('monitoring/test_watching.py'), [], 180],
   ['doctor', files('monitoring/test_doctor.py'), [], 300],
-  ['diagnosis', files('monitoring/test_diagnosis.py'), [], 180],
+  ['diagnosis', files('monitoring/test_diagnosis.py'), get_option('b_sanitize') == 'none' ? [] : ['Waits'], 180],
   ['analytics', files('monitoring/test_analytics.py'), [], 180],
   ['lazy_start', files('cache/test_lazy_start.py'), [], 120],
   ['memory_limit', files('cache/test_memory_budget.py'), [], 120],
@@ -280,6 +279,7 @@ if get_option('b_sanitize') == 'none'
     ['direct_upgrade', files('compatibility/test_direct_upgrade.py'), [], 300],
     ['packed_events_upgraded', files('compatibility/test_packed_events.py'), ['UpgradedDatabase', 'PackedByRelease'], 300],
     ['publication', files('compatibility/test_publication.py'), [], 400],
+    ['repeat_proof', files('membership/test_repeat.py'), ['Proof'], 240],
     ['wan', files('replication/test_wan.py'), [wan_router], 300],
   ]
 endif
