@@ -97,6 +97,9 @@ static void check_proxy(const char *path, struct gs_slice node, struct gs_buffer
     if (error == 0 && address.length > 0 && address.bytes[0] == '1' && gs_slice_compare(target, address) != 0) {
         FINDING(out, "proxy_unusable", "GS_PROXY_NODE is %.*s, but SERVER_ADDR is %.*s", TEXT(target), TEXT(address));
     }
+    if (error == 0 && gs_settings_find(gs_contents_of(&text), "GS_PROXY_METRICS_FROM").length == 0) {
+        FINDING(out, "metrics_public", "the proxy serves /metrics to every address");
+    }
     if (gs_settings_find(node, "GS_TRUSTED_PROXIES").length == 0) {
         FINDING(out, "proxy_unusable", "the region has a proxy, but GS_TRUSTED_PROXIES does not list it");
     }
@@ -109,6 +112,7 @@ static void check_proxy(const char *path, struct gs_slice node, struct gs_buffer
         FINDING(out, "proxy_unusable", "%s must contain the certificate chain and its private key", file);
     } else if (file[0] != '\0') {
         check_expiry(file, gs_contents_of(&pem), out);
+        gs_secret_warn_if_readable(file);
     }
     gs_buffer_close(&pem);
     gs_buffer_close(&text);

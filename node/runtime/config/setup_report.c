@@ -120,6 +120,16 @@ static void write_types(const struct gs_serve_config *config, struct gs_buffer *
     gs_json_end_object(out);
 }
 
+/* A region with standbys has several addresses, which one process does not know. */
+static void write_addresses(const struct gs_serve_config *config, struct gs_buffer *out) {
+    write_text("address", gs_characters_of(config->standby ? "" : config->advertise_addr), out);
+    gs_json_array(out, "seeds");
+    for (uint32_t i = 0; i < config->seed_count; i++) {
+        write_text(NULL, gs_characters_of(config->seeds[i]), out);
+    }
+    gs_json_end_array(out);
+}
+
 const char *gs_setup_report(struct gs_serve_config *config) {
     const struct gs_store_engine *engine = gs_store_engine_of(config->database_url, NULL);
     struct gs_buffer out = {0};
@@ -128,6 +138,7 @@ const char *gs_setup_report(struct gs_serve_config *config) {
     gs_json_text(&out, "store", engine != NULL ? engine->name : "");
     write_settings(config, &out);
     write_types(config, &out);
+    write_addresses(config, &out);
     gs_json_end_object(&out);
     gs_buffer_byte(&out, '\0');
     const char *text = out.failed == 0 ? gs_arena_copy(&config->arena, out.bytes, out.length) : NULL;

@@ -131,6 +131,29 @@ static void check_type(const struct examination *all, const char *region, struct
                          TEXT(similar.length > 0 ? similar : gs_text_slice("")));
 }
 
+static struct gs_slice host_of(struct gs_slice address) {
+    while (address.length > 0 && address.bytes[address.length - 1] != ':') {
+        address.length--;
+    }
+    return address;
+}
+
+/* A seed is wrong if it has a region's host, but no region's port. A region without a report could have any address. */
+static void check_seed(const struct examination *all, const char *region, struct gs_slice seed, struct gs_buffer *out) {
+    struct gs_slice meant = {0};
+    for (const struct gs_region_report *report = all->reports; report < all->reports + all->count; report++) {
+        const struct gs_slice address = gs_item_text(setup_of(report, "address"));
+        if (host_of(address).length == 0 || gs_slice_compare(address, seed) == 0) {
+            return;
+        }
+        meant = gs_slice_compare(host_of(address), host_of(seed)) == 0 ? address : meant;
+    }
+    if (meant.length > 0) {
+        gs_setup_finding_add(out, region, "seed_wrong", "GS_SEEDS has %.*s, but a region on that host advertises %.*s",
+                             TEXT(seed), TEXT(meant));
+    }
+}
+
 static bool is_same_condition(struct gs_slice a, struct gs_slice b) {
     return gs_map_text(a, "region").length > 0 && gs_slice_compare(gs_map_get(a, "code"), gs_map_get(b, "code")) == 0 &&
            gs_slice_compare(gs_map_get(a, "region"), gs_map_get(b, "region")) == 0;
@@ -209,6 +232,9 @@ static void check_region(const struct examination *all, uint32_t index, struct g
         for (struct gs_items each = gs_items_of(setting.value); gs_items_next(&each);) {
             check_type(all, region, setting.name, gs_item_text(each.value), out);
         }
+    }
+    for (struct gs_items each = gs_items_of(setup_of(report, "seeds")); gs_items_next(&each);) {
+        check_seed(all, region, gs_item_text(each.value), out);
     }
     if (backup_s < 0) {
         gs_setup_finding_add(out, region, "backup_old", "no backup has been made");

@@ -149,7 +149,11 @@ class Setup(unittest.TestCase):
                         "-keyout", pem, "-out", pem], check=True, capture_output=True)
         with settings.open("a") as file:
             file.write("GS_SEEDS=[2001:db8::1]:8089\nSERVER_ADDR=[2001:db8::2]:8087\n")
-        self.assertLessEqual({"certificate_ending", "advertise_local", "http_exposed"},
+        pem.chmod(0o644)
+        (folder / "jwt-secret").chmod(0o600)
+        (self.root / "proxy.env").write_text(f"GS_PROXY_CERT={pem}\n")
+        self.assertLessEqual({"certificate_ending", "advertise_local", "http_exposed", "metrics_public",
+                              "secret_readable"},
                              {one["code"] for one in self.check(settings)})
 
 

@@ -35,7 +35,8 @@ def create(**settings):
     for node in cluster:
         node.denied = os.path.join(node.directory, "denied")
         cluster.write(node.denied, "")
-        node.extra.update(GS_PUBLIC_URL=url(node), JWT_DENY_FILE=node.denied, JWT_SECRET=SECRET)
+        node.extra.update(GS_PUBLIC_URL=url(node), JWT_DENY_FILE=node.denied, JWT_SECRET=SECRET,
+                          GS_ADVERTISE_ADDR=f"127.0.0.1:{node.gossip_port}")
     return cluster
 
 
@@ -96,6 +97,7 @@ class Doctor(unittest.TestCase):
         with Postgres() as server, create() as cluster:
             for region in (EU, US):
                 cluster[region].extra["DATABASE_URL"] = server.create(region.replace("-", "_"))
+            cluster[US].seeds.append(f"127.0.0.1:{free_port()}")
             cluster[EU].extra["GS_SQL_STATES"] = "players"
             cluster[US].extra.update(GS_RETENTION="*=30d", GS_PUBLIC_URL=f"http://127.0.0.1:{free_port()}")
             cluster[AP].extra.update(GS_SUSPEND_AFTER=None, JWT_SECRET=OTHER_SECRET)
@@ -108,8 +110,8 @@ class Doctor(unittest.TestCase):
             cluster[EU].write("player/ada", GAIN)
             report = doctor(cluster, "--probe", "--ignore", "backup_old")
             self.assertEqual(found(report), [
-                ("probe_failed", AP), ("probe_failed", US), ("settings_differ", AP), ("settings_differ", US),
-                ("stores_differ", AP), ("token_keys_differ", AP), ("type_unknown", EU)], report)
+                ("probe_failed", AP), ("probe_failed", US), ("seed_wrong", US), ("settings_differ", AP),
+                ("settings_differ", US), ("stores_differ", AP), ("token_keys_differ", AP), ("type_unknown", EU)])
             details = " ".join(one["detail"] for one in report["findings"])
             for text in ("GS_SUSPEND_AFTER is", "GS_RETENTION is", "a similar type is player", "sqlite in ap-south"):
                 self.assertIn(text, details)
