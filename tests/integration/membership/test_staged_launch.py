@@ -69,8 +69,7 @@ class StagedLaunch(unittest.TestCase):
         self.cluster.wait_agreed()
         self.cluster.wait_converged()
         assert_equal_digests(*self.cluster)
-        for node in self.cluster:
-            self.assertIsNone(warning(node))
+        wait_for("health follows the agreement", lambda: not any(map(warning, self.cluster)), 5)
 
     def test_two_regions_are_an_ordinary_cluster(self):
         server = self.enterContext(Postgres())
