@@ -40,6 +40,7 @@
 #include "node/store/cache_budget.h"
 #include "node/store/engine.h"
 #include "node/store/layout.h"
+#include "node/store/outage.h"
 #include "node/store/shared.h"
 #include "node/store/store.h"
 
@@ -258,6 +259,7 @@ static void begin_stop(struct service *service) {
     }
     service->stopping = true;
     gs_notify("STOPPING=1");
+    gs_outage_begin_stop();
     gs_hand_over_close(&service->hand_over);
     gs_node_shut(service->node);
     service->http_stop.data = service;

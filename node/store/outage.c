@@ -39,6 +39,17 @@ bool gs_outage_ends_wait(uint64_t begun_ms) {
     return waited_ms >= GS_OUTAGE_CHECK_MS && gs_outage_is_detected() && waited_ms >= GS_OUTAGE_GRACE_MS;
 }
 
+static _Atomic uint64_t stop_ms = UINT64_MAX;
+
+void gs_outage_begin_stop(void) {
+    stop_ms = gs_mono_ms();
+}
+
+bool gs_outage_delays_stop(uint64_t begun_ms) {
+    const uint64_t since_ms = stop_ms > begun_ms ? stop_ms : begun_ms;
+    return since_ms != UINT64_MAX && gs_mono_ms() - since_ms >= GS_OUTAGE_STOP_MS;
+}
+
 static _Thread_local _Atomic uint64_t *waits;
 
 void gs_outage_count_waits(_Atomic uint64_t *counter) {

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { GS_OUTAGE_GRACE_MS = 1000, GS_OUTAGE_CHECK_MS = 100 };
+enum { GS_OUTAGE_GRACE_MS = 1000, GS_OUTAGE_CHECK_MS = 100, GS_OUTAGE_STOP_MS = 3000 };
 
 /* Registers the function that reports whether the store hangs. It is called by threads that wait for the database.
  * `context` is borrowed until gs_outage_unwatch returns. */
@@ -23,6 +23,11 @@ bool gs_outage_is_detected(void);
  * `begun_ms`. Call it every GS_OUTAGE_CHECK_MS. After that long, a call also runs the stall detection, which therefore
  * works even while the event loop is the waiting thread. */
 bool gs_outage_ends_wait(uint64_t begun_ms);
+
+/* The process has begun to stop. No region is served until it has ended, so it does not wait long for derived data. */
+void gs_outage_begin_stop(void);
+/* True if the wait that began at `begun_ms` has delayed a stop for GS_OUTAGE_STOP_MS. */
+bool gs_outage_delays_stop(uint64_t begun_ms);
 
 /* A wait that polls in slices looks like progress to the stall detection, which counts how often its thread blocks. So
  * that thread registers a counter, which is odd during such a wait and changes with each one. The counter is borrowed

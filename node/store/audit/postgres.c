@@ -353,6 +353,7 @@ static const struct layout compact = {compact_statements, write_compact, trim_co
 static int connect(struct postgres_engine *engine) {
     struct gs_pg_link *link = &engine->link;
     link->fails_fast = engine->base.fails_fast;
+    link->is_derived = true;
     engine->base.reason = link->trouble;
     /* The server may have ended an idle session. The background job retries by itself, but a request does not. */
     if (link->conn != NULL && (!link->fails_fast || gs_pg_link_command(link, "") != GS_ESTORE)) {

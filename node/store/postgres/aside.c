@@ -93,7 +93,7 @@ static int strip_some(struct gs_pg_link *link, const struct gs_aside_removal *re
 
 int gs_postgres_strip_asides(const char *url, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor,
                              struct gs_problem *problem) {
-    struct gs_pg_link link = {0};
+    struct gs_pg_link link = {.is_derived = true};
     struct gs_aside_cursor next = *cursor;
     int error = gs_pg_link_open(&link, url, "globalstate removal");
     error = error != 0 ? error : gs_pg_session_check(&link);

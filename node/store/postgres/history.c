@@ -473,6 +473,7 @@ int gs_postgres_look(const char *url, struct gs_history_reader **ret_reader) {
     reader->base.methods = &methods;
     reader->link = &reader->own_link;
     reader->link->fails_fast = true;
+    reader->link->is_derived = true;
     reader->url = strdup(url);
     if (reader->url == NULL) {
         close_reader(&reader->base);

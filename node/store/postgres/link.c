@@ -60,13 +60,14 @@ static int64_t answer_deadline_ms(const struct gs_pg_link *link) {
 }
 
 static int poll_in_slices(struct gs_pg_link *link, short events, int64_t deadline_ms) {
-    const uint64_t begun_ms = link->fails_fast ? gs_mono_ms() : 0;
+    const bool is_watched = link->fails_fast || link->is_derived;
+    const uint64_t begun_ms = is_watched ? gs_mono_ms() : 0;
     for (;;) {
         if (link->generation != NULL && *link->generation != link->opened_generation) {
             return gs_pg_link_lose(link, "the connection is obsolete: the primary server or the lease has changed");
         }
         int64_t left = deadline_ms - (int64_t)gs_mono_ms();
-        int64_t most = link->generation != NULL || link->fails_fast ? GS_OUTAGE_CHECK_MS : INT32_MAX;
+        int64_t most = link->generation != NULL || is_watched ? GS_OUTAGE_CHECK_MS : INT32_MAX;
         bool is_last = left <= most;
         left = is_last ? left : most;
         struct pollfd poll_fd = {.fd = PQsocket(link->conn), .events = events};
@@ -80,6 +81,9 @@ static int poll_in_slices(struct gs_pg_link *link, short events, int64_t deadlin
         if (ready == 0 && link->fails_fast && gs_outage_ends_wait(begun_ms)) {
             link->retry_at_ms = gs_mono_ms() + OUTAGE_PAUSE_MS;
             return gs_pg_link_lose(link, no_response);
+        }
+        if (ready == 0 && link->is_derived && gs_outage_delays_stop(begun_ms)) {
+            return gs_pg_link_lose(link, "the node is stopping, and the server has not responded");
         }
         if (ready < 0 && errno != EINTR) {
             return gs_pg_link_lose(link, strerror(errno));

@@ -42,6 +42,7 @@ struct gs_pg_link {
     uint64_t opened_generation;
     /* A request may be waiting for this link, so a wait loses the connection during an outage (node/store/outage.h). */
     bool fails_fast;
+    bool is_derived; /* no commit needs this link, so a wait loses the connection if it delays the process's stop */
     uint64_t retry_at_ms; /* until then, connecting fails at once if that outage continues */
     struct {
         const char *name, *sql;

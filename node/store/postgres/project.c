@@ -20,6 +20,7 @@ int gs_pg_projector_connect(struct gs_pg_projector *projector, const char *url) 
         return 0;
     }
     projector->known = false;
+    link->is_derived = true;
     int error = gs_pg_link_open(link, url, "globalstate projection");
     if (error == 0) {
         error = gs_pg_session_check(link);

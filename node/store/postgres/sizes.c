@@ -14,7 +14,7 @@ static const char sizes_query[] =
     "pg_class WHERE relnamespace = 'global_state'::regnamespace AND relkind IN ('r', 'm') GROUP BY 1 ORDER BY 2 DESC";
 
 int gs_postgres_measure(const char *url, struct gs_sizes *sizes) {
-    struct gs_pg_link link = {.wait_ms = GS_PG_CONNECT_MS, .fails_fast = true};
+    struct gs_pg_link link = {.wait_ms = GS_PG_CONNECT_MS, .fails_fast = true, .is_derived = true};
     PGresult *result = NULL;
     int error = gs_pg_link_open(&link, url, "globalstate sizes");
     error = error != 0 ? error : gs_pg_session_check(&link);

@@ -144,5 +144,6 @@ struct gs_state_table *gs_postgres_open_state_table(const char *url) {
     table->base = (struct gs_state_table){list, find_missing, write_page, close_table, table->link.trouble};
     table->url = url;
     table->link.fails_fast = true; /* a node that stops waits for the statement */
+    table->link.is_derived = true;
     return &table->base;
 }

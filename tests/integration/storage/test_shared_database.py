@@ -127,10 +127,23 @@ class Locks(Case):
             wait_active(standby)
             write(standby, "three")
 
+    def test_a_stop_abandons_statements_on_derived_tables(self) -> None:
+        self.node.start()
+        write(self.node, "one")
+        self.wait_indexed()
+        self.sql("CREATE FUNCTION hang() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(600); END'")
+        for table in ("aggregates", "audit_log"):
+            self.sql(f"CREATE TRIGGER hang BEFORE INSERT OR UPDATE ON {table} EXECUTE FUNCTION hang()")
+        write(self.node, "two")
+        hanging = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep'"
+        wait_for("two statements hang", lambda: len(self.sql(hanging)) == 2, every=0.2)
+        self.node.stop()
+
 
 class CompactLocks(Locks):
     layout = "compact"
     test_a_takeover_needs_no_derived_table = None  # type: ignore[assignment]
+    test_a_stop_abandons_statements_on_derived_tables = None  # type: ignore[assignment]
 
 
 class Roles(Case):
