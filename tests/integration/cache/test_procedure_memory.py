@@ -18,7 +18,7 @@ from support.cluster import Cluster, Node, wait_for
 
 PROGRAM = sys.argv.pop(1)
 EU, US = "eu-west", "us-east"
-BUDGET = 32 << 20
+BUDGET, CACHE = 32 << 20, 1 << 20
 PAGES, PAGE_BYTES = 1000, 60_000
 MINIMAL = {"Prefer": "return=minimal"}
 
@@ -39,7 +39,7 @@ class ProcedureMemory(unittest.TestCase):
     def setUpClass(cls) -> None:
         """Each page changes again after all were created, so a replay needs all states at the same time."""
         cls.cluster = cls.enterClassContext(Cluster(PROGRAM, regions=(EU, US), start=False, GS_BOOTSTRAP_EVENTS="1",
-                                                    GS_MEMORY_BYTES=str(BUDGET), GS_L1_BYTES=str(1 << 20),
+                                                    GS_MEMORY_BYTES=str(BUDGET), GS_L1_BYTES=str(CACHE),
                                                     GS_QUEUE_TARGET="0"))
         cls.eu = cls.cluster[EU]
         cls.eu.start()
@@ -96,6 +96,8 @@ class ProcedureMemory(unittest.TestCase):
 
     def test_a_snapshot_is_not_held_in_memory(self) -> None:
         us = self.cluster[US]
+        # The sender estimates a snapshot's size from its cache, which exceeds its limit until a replay is checkpointed.
+        wait_for("the eviction", lambda: self.eu.metric("gs_aggregate_bytes") < 1.5 * CACHE, 60, every=0.2)
         us.start()
         wait_for("the snapshot", lambda: "snapshot_taken" in us.log() and us.ready(), 120)
         self.check_started(us)
