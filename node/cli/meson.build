@@ -109,6 +109,7 @@ globalstate_exe = executable(
     'backend/schema_watch.c',
     'deployment/doctor.c',
     'deployment/machine_checks.c',
+    'deployment/proxy_checks.c',
     'deployment/probe.c',
     'deployment/region_list.c',
     'deployment/settings_file.c',

@@ -18,7 +18,7 @@ ADAPTERS = {
     "curl/": ("clients/c/", "node/cli/", "node/runtime/jobs/purger.c", "node/runtime/jobs/key_source.c",
               "node/runtime/config/url.c"),
     "openssl/": ("node/auth/verifier.c", "node/front/websocket/handshake.c", "clients/c/src/digest.c",
-                 "node/cli/deployment/machine_checks.c"),
+                 "node/cli/deployment/proxy_checks.c"),
     "lua.h": ("node/script/",),
     "lauxlib.h": ("node/script/",),
     "lualib.h": ("node/script/",),

@@ -1,8 +1,9 @@
-#define _GNU_SOURCE /* clearenv, initgroups, memmem */
+#define _GNU_SOURCE /* clearenv, initgroups */
 #include "node/cli/deployment/machine_checks.h"
 
 #include "gossip/transport_uv.h"
 #include "node/base/items.h"
+#include "node/cli/deployment/proxy_checks.h"
 #include "node/cli/deployment/settings_file.h"
 #include "node/cli/files.h"
 #include "node/cli/http_client.h"
@@ -24,7 +25,6 @@
 #include <libgen.h>
 #include <limits.h>
 #include <netdb.h>
-#include <openssl/pem.h>
 #include <pwd.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -32,9 +32,8 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { MISTAKES_MAX = 200, START_POLLS = 6, START_POLL_MS = 500, CERTIFICATE_DAYS_MIN = 7 };
+enum { MISTAKES_MAX = 200, START_POLLS = 6, START_POLL_MS = 500 };
 
-#define TEXT(slice) (int)(slice).length, (const char *)(slice).bytes
 #define FINDING(out, ...) gs_setup_finding_add(out, NULL, __VA_ARGS__)
 
 /* It stands in for a required setting, so that the others can be read. */
@@ -62,60 +61,6 @@ static void load_settings(const char *path, struct gs_slice text, struct gs_buff
         free(copies[1]);
     }
     gs_key_variable_take();
-}
-
-static void check_expiry(const char *file, struct gs_slice pem, struct gs_buffer *out) {
-    BIO *input = BIO_new_mem_buf(pem.bytes, (int)pem.length);
-    X509 *certificate = input != NULL ? PEM_read_bio_X509(input, NULL, NULL, NULL) : NULL;
-    int days = 0;
-    int seconds = 0;
-    if (certificate == NULL || ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(certificate)) != 1) {
-        FINDING(out, "proxy_unusable", "the certificate in %s cannot be read", file);
-    } else if (days < 0 || seconds < 0) {
-        FINDING(out, "proxy_unusable", "the certificate in %s has expired", file);
-    } else if (days < CERTIFICATE_DAYS_MIN) {
-        FINDING(out, "certificate_ending", "the certificate in %s expires in %d hours", file,
-                days * 24 + seconds / 3600);
-    }
-    X509_free(certificate);
-    BIO_free(input);
-}
-
-static void check_proxy(const char *path, struct gs_slice node, struct gs_buffer *out) {
-    char file[PATH_MAX];
-    struct gs_buffer text = {0};
-    struct gs_buffer pem = {0};
-    struct gs_problem problem = {0};
-    snprintf(file, sizeof file, "%.*sproxy.env", strrchr(path, '/') != NULL ? (int)(strrchr(path, '/') + 1 - path) : 0,
-             path);
-    if (access(file, F_OK) != 0) {
-        return;
-    }
-    int error = gs_file_read(file, GS_SETTINGS_FILE_MAX, &text, &problem);
-    const struct gs_slice target = gs_settings_find(gs_contents_of(&text), "GS_PROXY_NODE");
-    const struct gs_slice address = gs_settings_find(node, "SERVER_ADDR");
-    if (error == 0 && address.length > 0 && address.bytes[0] == '1' && gs_slice_compare(target, address) != 0) {
-        FINDING(out, "proxy_unusable", "GS_PROXY_NODE is %.*s, but SERVER_ADDR is %.*s", TEXT(target), TEXT(address));
-    }
-    if (error == 0 && gs_settings_find(gs_contents_of(&text), "GS_PROXY_METRICS_FROM").length == 0) {
-        FINDING(out, "metrics_public", "the proxy serves /metrics to every address");
-    }
-    if (gs_settings_find(node, "GS_TRUSTED_PROXIES").length == 0) {
-        FINDING(out, "proxy_unusable", "the region has a proxy, but GS_TRUSTED_PROXIES does not list it");
-    }
-    snprintf(file, sizeof file, "%.*s", TEXT(gs_settings_find(gs_contents_of(&text), "GS_PROXY_CERT")));
-    error = error != 0 || file[0] == '\0' ? error : gs_file_read(file, GS_SETTINGS_FILE_MAX, &pem, &problem);
-    if (error != 0) {
-        FINDING(out, "proxy_unusable", "%s", problem.detail);
-    } else if (file[0] != '\0' && (pem.length == 0 || memmem(pem.bytes, pem.length, "BEGIN CERTIFICATE", 17) == NULL ||
-                                   memmem(pem.bytes, pem.length, "PRIVATE KEY", 11) == NULL)) {
-        FINDING(out, "proxy_unusable", "%s must contain the certificate chain and its private key", file);
-    } else if (file[0] != '\0') {
-        check_expiry(file, gs_contents_of(&pem), out);
-        gs_secret_warn_if_readable(file);
-    }
-    gs_buffer_close(&pem);
-    gs_buffer_close(&text);
 }
 
 /* Root can read files that the service cannot, and PostgreSQL's peer authentication depends on the user. */
@@ -295,7 +240,7 @@ void gs_machine_check(const char *path, struct gs_buffer *out) {
         FINDING(out, "file_unusable", "%s", problem.detail);
     } else if (path != NULL) {
         load_settings(path, gs_contents_of(&text), out);
-        check_proxy(path, gs_contents_of(&text), out);
+        gs_proxy_check(path, gs_contents_of(&text), out);
     }
     gs_buffer_close(&text);
     if (is_package) {

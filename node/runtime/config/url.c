@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <curl/curl.h>
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -33,4 +34,11 @@ bool gs_url_is_loopback(const char *url) {
                                (inet_pton(AF_INET, host, &address) == 1 && ntohl(address.s_addr) >> 24 == 127));
     curl_free(host);
     return is;
+}
+
+void gs_url_copy_host(const char *url, char *out, size_t size) {
+    char *host = part_of(url, CURLUPART_HOST, CURLU_DEFAULT_SCHEME);
+    const char *begin = host != NULL ? host + strspn(host, "[") : "";
+    snprintf(out, size, "%.*s", (int)strcspn(begin, "]"), begin);
+    curl_free(host);
 }

@@ -156,6 +156,21 @@ class Setup(unittest.TestCase):
                               "secret_readable"},
                              {one["code"] for one in self.check(settings)})
 
+        other = self.root / "other.pem"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=eu", "-addext",
+                        "subjectAltName=IP:127.0.0.1", "-keyout", other, "-out", other], check=True,
+                       capture_output=True)
+        key, begin, certificate = other.read_text().partition("-----BEGIN CERTIFICATE")
+        for text, mistakes in ((pem.read_text(), ["is not valid for https://127.0.0.1"]),
+                               (pem.read_text().partition(begin)[0] + begin + certificate, ["its private key"]),
+                               (begin + certificate + key, [])):
+            pem.write_text(text)
+            details = [one["detail"] for one in self.check(settings)
+                       if one["code"] == "proxy_unusable" and str(pem) in one["detail"]]
+            self.assertEqual(len(details), len(mistakes), details)
+            for detail, words in zip(details, mistakes):
+                self.assertIn(words, detail)
+
 
 if __name__ == "__main__":
     unittest.main()

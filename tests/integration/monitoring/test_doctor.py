@@ -100,7 +100,7 @@ class Doctor(unittest.TestCase):
             cluster[US].seeds.append(f"127.0.0.1:{free_port()}")
             cluster[EU].extra["GS_SQL_STATES"] = "players"
             cluster[US].extra.update(GS_RETENTION="*=30d", GS_PUBLIC_URL=f"http://127.0.0.1:{free_port()}")
-            cluster[AP].extra.update(GS_SUSPEND_AFTER=None, JWT_SECRET=OTHER_SECRET)
+            cluster[AP].extra.update(GS_SUSPEND_AFTER=None, JWT_SECRET=OTHER_SECRET, JWT_DENY_FILE=None)
             for node in cluster:
                 node.start(wait=False)
             for node in cluster:
@@ -111,9 +111,11 @@ class Doctor(unittest.TestCase):
             report = doctor(cluster, "--probe", "--ignore", "backup_old")
             self.assertEqual(found(report), [
                 ("probe_failed", AP), ("probe_failed", US), ("seed_wrong", US), ("settings_differ", AP),
-                ("settings_differ", US), ("stores_differ", AP), ("token_keys_differ", AP), ("type_unknown", EU)])
+                ("settings_differ", AP), ("settings_differ", US), ("stores_differ", AP), ("token_keys_differ", AP),
+                ("type_unknown", EU)])
             details = " ".join(one["detail"] for one in report["findings"])
-            for text in ("GS_SUSPEND_AFTER is", "GS_RETENTION is", "a similar type is player", "sqlite in ap-south"):
+            for text in ("GS_SUSPEND_AFTER is", "GS_RETENTION is", "JWT_DENY_FILE is", "a similar type is player",
+                         "sqlite in ap-south"):
                 self.assertIn(text, details)
             printed = cluster.run("doctor", "--url", url(cluster[EU]), "--token-file", cluster.token_file)
             self.assertRegex(printed.stdout, r"token_keys_differ in ap-south: .*\n +Consequence: .*401.*\n +Remedy: ")

@@ -71,6 +71,16 @@ class Clocks(unittest.TestCase):
                 self.assertEqual([node.status()["counters"]["batchesHeld"] for node in self.cluster], [0, 0, 0])
         self.assertIn("clock_wrong", self.ap.log())
 
+    def test_the_doctor_finds_a_small_offset(self):
+        def findings():
+            return [(one["regions"], one["detail"]) for one in self.eu.call("GET", "/doctor").json["findings"]
+                    if one["code"] == "clock_differs"]
+        self.ap.set_clock(-8)
+        wait_for(lambda: f"one clock differs: {findings()}",
+                 lambda: [(regions, "s behind" in detail) for regions, detail in findings()] == [([AP], True)], 60)
+        self.ap.set_clock(0)
+        wait_for("the end of the finding", lambda: not findings(), 60)
+
     def test_an_erasure_reaches_a_quarantined_batch(self):
         self.cluster.wait_converged()
         self.assertIn(self.eu.call("PUT", "/schema/hero", {"personal": True, "fields": {}}).status, (200, 201))
