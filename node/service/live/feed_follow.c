@@ -93,10 +93,8 @@ static uint64_t floor_of(const struct gs_feed_follow *follow, const struct gs_ba
 static int find_place(struct gs_feed_follow *follow, const struct gs_base *base, struct gs_fault *fault) {
     struct gs_feed_place *place = &follow->feed.place;
     if (follow->since == NULL) {
-        *place = (struct gs_feed_place){.position = follow->at_end ? follow->last + 1 : base->position + 1};
-        if (!follow->at_end) {
-            take_base(follow, base);
-        }
+        *place = (struct gs_feed_place){.position = (follow->at_end ? follow->last : floor_of(follow, base)) + 1};
+        follow->knows_cut = !follow->at_end;
         return 0;
     }
     follow->has_undone = gs_cursor_rewind(follow->since, &follow->log, follow->look.past.reader);

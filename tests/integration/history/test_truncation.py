@@ -91,6 +91,11 @@ class Truncation(unittest.TestCase):
         self.assertEqual(self.call("GET", "/events?limit=3").json["events"], first)
         # The other type is whole, and so is every state.
         self.assertEqual(self.call("GET", "/events/player/a?limit=1").json["gone"], 0)
+        page, versions = {"next": "", "more": True}, []
+        while page["more"]:
+            page = self.call("GET", f"/events?type=player&limit=7&since={page['next']}").json
+            versions += [event["version"] for event in page["events"]]
+        self.assertEqual(versions, list(range(1, self.total + 1)))
         self.assertEqual(self.call("GET", "/state/player/a?atVersion=3").json["state"], {"n": 3})
         for kind in ("combat", "player"):
             state = self.call("GET", f"/state/{kind}/a").json
