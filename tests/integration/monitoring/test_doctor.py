@@ -40,8 +40,25 @@ def create(**settings):
     return cluster
 
 
+def start(cluster):
+    """A ready node may not have joined yet, and its health is a snapshot that follows the links and the agreement."""
+    def is_settled(node):
+        health = node.call("GET", "/health").json
+        return health["status"] == "ok" and not health["problems"] and "launch_incomplete" not in str(health)
+
+    cluster.start()
+    cluster.wait_linked()
+    wait_for(lambda: [node.call("GET", "/health").json for node in cluster], lambda: all(map(is_settled, cluster)))
+
+
+def without_overload(read):
+    """Repeats `read` while a busy machine causes the notice `overloaded`."""
+    return wait_for("the end of an overload", lambda: '"overloaded"' not in str(result := read()) and result, 60, 0.5)
+
+
 def doctor(cluster, *options, region=EU):
-    done = cluster.run("doctor", "--url", url(cluster[region]), "--token-file", cluster.token_file, "--json", *options)
+    done = without_overload(lambda: cluster.run("doctor", "--url", url(cluster[region]), "--token-file",
+                                                cluster.token_file, "--json", *options))
     report = json.loads(done.stdout)
     assert (done.returncode, report["sound"]) == ((1, False) if report["findings"] else (0, True)), done
     assert all(one["detail"] and one["consequence"] and one["remedy"] for one in report["findings"]), report
@@ -53,7 +70,7 @@ def found(report):
 
 
 def notices(node):
-    health = node.call("GET", "/health").json
+    health = json.loads(without_overload(lambda: node.call("GET", "/health").body))
     assert health["status"] == "ok", health
     return {one["code"] for one in health.get("notices", ())}
 
@@ -62,8 +79,7 @@ class Doctor(unittest.TestCase):
     def test_a_sound_cluster_has_no_finding_until_it_changes(self):
         with create(GS_RETENTION="*=365d") as cluster:
             cluster[US].extra["GS_RETENTION"] = "*=8760h"
-            cluster.start()
-            cluster.wait_linked()
+            start(cluster)
             self.assertEqual(found(doctor(cluster)), [("backup_old", region) for region in sorted(REGIONS)])
             for node in cluster:
                 done = cluster.run("backup", os.path.join(node.directory, "backup"), **node.environment())
@@ -101,10 +117,7 @@ class Doctor(unittest.TestCase):
             cluster[EU].extra["GS_SQL_STATES"] = "players"
             cluster[US].extra.update(GS_RETENTION="*=30d", GS_PUBLIC_URL=f"http://127.0.0.1:{free_port()}")
             cluster[AP].extra.update(GS_SUSPEND_AFTER=None, JWT_SECRET=OTHER_SECRET, JWT_DENY_FILE=None)
-            for node in cluster:
-                node.start(wait=False)
-            for node in cluster:
-                node.wait_ready()
+            start(cluster)
             wait_for("eu-west notices the differences by itself",
                      lambda: notices(cluster[EU]) == {"settings_differ", "token_keys_differ"})
             cluster[EU].write("player/ada", GAIN)
