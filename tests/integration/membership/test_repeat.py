@@ -18,6 +18,7 @@ from support.forwarder import Network
 from support.http_client import token
 from support.players import player, put_schema, succeed
 from support.postgres import Postgres
+from support.suspensions import wait_returned
 from support.timed_node import TimedNode
 from support.waits import wait_for, wait_for_progress
 
@@ -104,6 +105,8 @@ class Suspension(unittest.TestCase):
         self.network.heal()
         self.wait_listed(count)
         wait_for("the return", lambda: self.ap.call("GET", "/health/ready").status == 200, 60)
+        wait_returned(*self.cluster)  # A region is ready before that, and a repetition without its home is postponed.
+        self.cluster.wait_linked()
         write(self.ap, "note/back", assign("/is", True))
         self.cluster.wait_converged()
 
