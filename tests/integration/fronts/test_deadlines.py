@@ -42,6 +42,7 @@ class Deadlines(unittest.TestCase):
             node = cluster[EU]
             node.write("t/a", increment("/n"))
             wait_for("room", lambda: ask_for_room(node).status == 200)
+            shed = node.metric("gs_requests_shed_total")  # it also counts the rejected requests for room
             for request in (("PATCH", "/state/t/a", ADD), ("GET", "/state/t/a", None), ("DELETE", "/state/t/a", None)):
                 answer = node.call(*request, {"Prefer": "deadline=0"})
                 self.assert_load(answer.json)
@@ -50,7 +51,7 @@ class Deadlines(unittest.TestCase):
             self.assert_load(node.call("PUT", "/schema/t", {"fields": {}}, {"Prefer": "deadline=0"}).json)
             for prefer in ('return=minimal, DeadLine = "0"; x', "deadline=0, deadline=60000", 'a="b\\",", deadline=0'):
                 self.assert_load(node.patch("t/a", increment("/n"), headers={"Prefer": prefer}).json)
-            self.assertEqual((node.state("t/a"), node.metric("gs_requests_shed_total")), ({"n": 1}, 10))
+            self.assertEqual((node.state("t/a"), node.metric("gs_requests_shed_total")), ({"n": 1}, shed + 10))
 
             ignored = ("deadline", "deadline=", "deadline=-1", "deadline=0.5", "deadline=soon", "deadline=" + "9" * 30,
                        "deadline=60000, deadline=0", 'a="b, deadline=0"', "a; deadline=0", 'deadline="')
@@ -182,8 +183,8 @@ class Deadlines(unittest.TestCase):
                            ("POST", "/rollback", {"events": [latest.json["eventId"]]}))[number]
                 headers = {"Idempotency-Key": f"{ms}-{number}", "Causal-Token": latest.headers["causal-token"],
                            "Causal-Wait": "30000", "Wait": "30000", "Stored-In": str(1 + number % 2)}
-                first = eu.call(*request, {**headers, "Prefer": f"deadline={ms}"})
-                second = eu.call(*request, headers)
+                first = eu.call_linked(*request, {**headers, "Prefer": f"deadline={ms}"})
+                second = eu.call_linked(*request, headers)
                 is_rejected = first.status >= 400 and first.json["code"] == "overloaded"
                 self.assertLess(second.status, 300, second)
                 self.assertEqual("idempotency-replayed" in second.headers, not is_rejected, (request, first, second))
