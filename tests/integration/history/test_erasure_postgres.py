@@ -128,7 +128,8 @@ class Samples(Case):
             wait_for("the warning", lambda: "erased values of: column current_states.state\"" in self.node.log())
         self.node.stop()
         self.node.start()  # instead of waiting for a minute
-        wait_for("the removal", lambda: not self.relations_with(MAIL, STATISTICS))
+        # If the node's own scan of current_states blocks the first pass, the next one follows after a minute.
+        wait_for("the removal", lambda: not self.relations_with(MAIL, STATISTICS), 90, every=0.3)
         self.assertEqual(self.sql(DEFINITIONS), before)
         self.check_erasure()
 

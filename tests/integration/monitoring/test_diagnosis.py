@@ -45,9 +45,10 @@ class Waits(unittest.TestCase):
             moved = us.call_linked("PATCH", "/state/sword/s1", {"ops": [GAIN]},
                                    {"traceparent": f"00-{TRACE}-00f067aa0ba902b7-01", "X-Request-Id": "moved"})
             self.assertGreaterEqual(waits(moved)["home"], DELAY_MS)
-            spent = us.call_linked("PATCH", "/state/vault/v1", {"ops": [{**GAIN, "path": "/gold", "by": -1050}]})
+            spent = us.call_linked("PATCH", "/state/vault/v1", {"ops": [{**GAIN, "path": "/gold", "by": -1050}]},
+                                   {"Wait": "10000"})
             self.assertGreaterEqual(waits(spent)["rights"], DELAY_MS)
-            stored = us.write("note/n1", GAIN, headers={"Stored-In": "2"})
+            stored = us.write("note/n1", GAIN, headers={"Stored-In": "2", "Wait": "10000"})
             self.assertGreaterEqual(waits(stored)["regions"], DELAY_MS)
             self.assertFalse({"home", "rights", "regions", "causal", "lua"} & set(waits(us.write("note/n1", GAIN))))
 
