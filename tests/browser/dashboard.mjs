@@ -88,7 +88,7 @@ async function cutAndHeal(page) {
   await see(page, "Writes that need a home in ap-south fail, so their players are locked out");
   await homeAway();
   await see(page, "Writes from both sides merge");
-  await see(page, /The replication lag is [1-9][\d,]* events/);
+  await page.locator('table.regions tr[data-key="ap-south"] td.figure').nth(1).filter({ hasText: /^[1-9]/ }).waitFor(); // its lag
   await page.screenshot({ path: `${shots}/cut.png`, fullPage: true });
   await tell("heal");
   await heading(page, "3 regions are up to date");

@@ -101,10 +101,9 @@ export function verdict(cluster, conditions) {
   // A further failure matters more than the suspension.
   if (suspension && [...away.map((peer) => peer.region), ...homes].every((region) => region === suspension.region)) return suspended(suspension);
   if (away.length > 0) {
-    const events = Math.max(...away.map((peer) => peer.lag.events));
     return { level: "away", title: `${list(away.map((peer) => peer.region))} ${away.length === 1 ? "is" : "are"} unreachable`,
       text: `${lockout}${list(here)} ${here.length > 1 ? "serve" : "serves"} reads, and writes that need no home or rights from an unreachable region. ` +
-        `The replication lag is ${count(events, "event")}. Writes from both sides merge automatically when the connection is restored` +
+        "Writes from both sides merge automatically when the connection is restored" +
         (cluster.peers.filter((peer) => !peer.retired).length < 2 ? "." // a suspension needs three regions
           : ", unless a region is suspended first, which can lose its unreplicated writes. That can happen automatically to a region that sets GS_SUSPEND_AFTER.") };
   }
@@ -117,9 +116,7 @@ export function verdict(cluster, conditions) {
         (returning ? "It returns when all regions are linked." : "A restart or globalstate drain --end brings it back.")).join(" ") };
   }
   if (late.length > 0) {
-    const events = Math.max(...late.map((peer) => peer.lag.events));
-    return { level: "late", title: `${list(late.map((peer) => peer.region))} ${late.length === 1 ? "is" : "are"} catching up`,
-      text: `The replication lag is ${count(events, "event")}.` };
+    return { level: "late", title: `${list(late.map((peer) => peer.region))} ${late.length === 1 ? "is" : "are"} catching up`, text: "" };
   }
   if (cluster.peers.length === 0) return { level: "ok", title: "One region", text: "This node has no peers." };
   return { level: "ok", title: `${here.length} regions are up to date`, text: "" };
