@@ -130,8 +130,8 @@ RollbackUncertain:
   type: array
   description: >-
     The fields for which the history allows more than one result, up to 32. The `data` of the rollback event has the same
-    member. The dry run for one aggregate adds all places where a canceled change is not fully reversed. The API reference
-    of the manual lists the reasons.
+    member. The dry run for one aggregate adds all places where a canceled change is not fully reversed. The manual's page
+    on rollbacks lists the reasons.
   items:
     type: object
     additionalProperties: false
