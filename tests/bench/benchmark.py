@@ -24,7 +24,7 @@ import sizing
 from benchmark_meters import stolen_seconds
 from benchmark_rows import ROWS, Case
 from benchmark_sides import NodeSide, RedisSide, Side, wait_quiet, wait_stored
-from benchmark_table import Results, Turn, failures, markers, split_page, stated_machine, table, targets, write_page
+from benchmark_table import Results, Turn, failures, markers, split_page, stated_conditions, table, targets, write_page
 from deployment_rows import DEPLOYMENTS
 from realistic_games import Stage
 from realistic_rows import CLIENTS, LONG, REALISTIC, headline
@@ -33,7 +33,7 @@ from support.http_client import token
 
 README = sizing.DOCS.parent / "README.md"
 MEASUREMENTS = {**REALISTIC, **DEPLOYMENTS, **LONG, **SCRIPTS}
-GROUPS = {"manual": ["regions", "saturation", "cost", "hit-rate", "keys", *ROWS,
+GROUPS = {"manual": ["regions", "baseline", "cost", "hit-rate", *ROWS,
                      *(name for name in SCRIPTS if name != "market")],
           "realistic": [*REALISTIC, *DEPLOYMENTS], "small": list(ROWS)}
 DEFAULTS = {"scale": 1, "seconds": 3, "rounds": 1, "soak_minutes": 30}  # of the options that change the figures
@@ -182,7 +182,7 @@ def publish(options: argparse.Namespace, text: str, block: str) -> None:
     text += "\n" + conditions(options, block)
     print(text, flush=True)
     if page := page_of(options, block):
-        write_page(page, text.replace(f" on {stated_machine(str(sizing.PERFORMANCE))}, by ", ", by "), block)
+        write_page(page, text.replace(f" {stated_conditions(str(sizing.PERFORMANCE))}, by ", " by "), block)
         if sizing.PERFORMANCE.samefile(page) or sizing.CAPACITY.samefile(page):
             sizing.update_page()
             write_page(str(README), headline(sizing.PERFORMANCE))

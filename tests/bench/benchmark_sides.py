@@ -4,6 +4,7 @@ from __future__ import annotations
 import contextlib
 import os
 import signal
+import sqlite3
 import sys
 import time
 from typing import Any, Iterator
@@ -19,6 +20,14 @@ POSTGRES_SETTINGS = {"max_connections": 100, "shared_buffers": "128MB"}
 HISTORY = """CREATE TABLE history (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, player text NOT NULL,
                                    at timestamptz NOT NULL DEFAULT now(), change jsonb NOT NULL);
              CREATE INDEX ON history (player, id)"""
+
+# The pages of all tables and indexes that a vacuum has not emptied. The node's idempotency keys last only a day.
+HISTORY_BYTES = """CREATE EXTENSION IF NOT EXISTS pg_freespacemap;
+    SELECT sum(pg_relation_size(c.oid) - 8192 * (SELECT count(*) FROM pg_freespace(c.oid) WHERE avail > 7500))
+    FROM pg_class c LEFT JOIN pg_index ON indexrelid = c.oid
+    WHERE c.relkind IN ('r', 'i', 't', 'm') AND NOT c.relisshared AND NOT EXISTS (
+        SELECT FROM pg_class keys WHERE keys.relname IN ('idempotency_files', 'kept_entries')
+        AND coalesce(indrelid, c.oid) IN (keys.oid, keys.reltoastrelid))"""
 
 
 class Side:
@@ -51,6 +60,12 @@ class Side:
     def wal_bytes(self) -> int:
         """The bytes that the regions' PostgreSQL servers have written to their write-ahead logs."""
         return sum(int(server.query("SELECT pg_current_wal_insert_lsn() - '0/0'")[0][0]) for server in self.databases)
+
+    def history_bytes(self) -> int:
+        """The bytes that stay in the regions' PostgreSQL databases, and in the nodes' search indexes."""
+        for server in self.databases:
+            server.query("VACUUM", "bench")
+        return sum(int(server.query(HISTORY_BYTES, "bench")[-1][0]) for server in self.databases)
 
     def flush(self) -> None:
         """Writes the changed pages of PostgreSQL and of the operating system to the disk."""
@@ -97,6 +112,15 @@ class NodeSide(Side):
 
     def state_bytes(self) -> int:
         return int(self.metric("gs_aggregate_bytes"))
+
+    def history_bytes(self) -> int:
+        size = super().history_bytes()
+        for node in self.cluster:
+            path = os.path.join(node.environment()["GS_DATA_DIR"], "finder.db")
+            with contextlib.closing(sqlite3.connect(f"file:{path}?mode=ro", uri=True)) as index:
+                size += index.execute("SELECT page_count * page_size FROM pragma_page_count, pragma_page_size"
+                                      ).fetchone()[0]
+        return size
 
     def wait_replicated(self) -> None:
         self.cluster.wait_converged(120)

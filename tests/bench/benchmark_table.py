@@ -114,10 +114,10 @@ def split_page(path: str, row: str = "") -> tuple[str, str, str]:
     return before + begin, block, end + after
 
 
-def stated_machine(path: str) -> str:
-    """The machine that the page's introduction names. Blocks name only another one."""
+def stated_conditions(path: str) -> str:
+    """The version and the machine that the page's introduction names. Blocks name only other ones."""
     with open(path, encoding="utf-8") as file:
-        return file.read().partition("The test machine has ")[2].partition(". ")[0]
+        return file.read().partition("The figures were measured ")[2].partition(". ")[0]
 
 
 def write_page(path: str, text: str, row: str = "") -> None:

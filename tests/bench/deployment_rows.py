@@ -11,11 +11,12 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from benchmark_meters import Meter, device_bytes
+from baseline_row import baseline
+from benchmark_meters import Meter, device_bytes, resident_bytes
 from benchmark_sides import NodeSide, RedisSide, Side, wait_quiet, wait_stored
-from benchmark_table import Turn, divide, median
+from benchmark_table import Turn, divide, median, milliseconds
 from realistic_games import Game, Stage, player_json
-from realistic_rows import REQUESTS_PER_CLIENT, WRITE_PERCENT, WRITES_PER_CHECKPOINT, Measurement, markdown, p99
+from realistic_rows import REQUESTS_PER_CLIENT, WRITE_PERCENT, WRITES_PER_CHECKPOINT, Measurement, markdown
 from support import realistic
 from support.http_client import token
 
@@ -54,27 +55,32 @@ def create_players(stage: Stage, node: Any, count: int) -> list[object]:
     return ["websocket", node.stream_port, "--ids", folder / "ids", "--tokens", folder / "tokens"]
 
 
-def play_in_regions(stage: Stage, side: Side, idle: Meter, sessions: list[list[object]], clients: int) -> list[str]:
-    """Returns the table's row for that many clients in each region."""
-    meter, logged = Meter(side.pids), side.wal_bytes()
-    connected = threading.Barrier(len(sessions), meter.start, 120)
+def play_in_regions(stage: Stage, side: NodeSide, idle: Meter, sessions: list[list[object]], clients: int,
+                    write_percent: int = WRITE_PERCENT) -> dict[str, float]:
+    """Runs that many clients in each region. CPU time and bytes are totals of all regions."""
+    def read_bytes() -> dict[str, float]:
+        return {"logged": side.wal_bytes(),
+                "sent": sum(node.metric("gs_gossip_sent_bytes_total") for node in side.cluster)}
 
     def play(arguments: list[object]) -> Turn:
         return stage.load(*arguments, "--clients", clients, "--listen", "--keyed", "--action", "--items",
-                          realistic.ITEMS, "--writes", WRITE_PERCENT, "--rate", max(20, clients * REQUESTS_PER_CLIENT),
-                          "--seconds", max(1, 60 * stage.options.scale), before=connected.wait,
+                          realistic.ITEMS, "--writes", write_percent, "--rate", max(20, clients * REQUESTS_PER_CLIENT),
+                          "--seconds", max(1, (60 if write_percent else 20) * stage.options.scale),
+                          before=connected.wait, after=lambda: resident.append(resident_bytes(side.pids[0])),
                           niceness=os.getpriority(os.PRIO_PROCESS, side.pids[0]))
 
+    stored, before, meter = side.history_bytes(), read_bytes(), Meter(side.pids)
+    connected, resident = threading.Barrier(len(sessions), meter.start, 120), [0]
     with ThreadPoolExecutor(len(sessions)) as pool:
         turns = list(pool.map(play, sessions))
-    stage.settle(side)
+    if write_percent:
+        stage.settle(side)
     meter.stop()
-    requests, writes, rate = (sum(turn[name] for turn in turns) for name in ("requests", "writes", "perSecond"))
-    write_rate = sum(turn["writes"] / turn["seconds"] for turn in turns)
-    return [f"{len(sessions) * clients:,}", f"{rate:,.0f}/s", f"{write_rate:,.0f}/s",
-            p99(max(turns, key=lambda turn: median([turn], "p99Ms"))),
-            f"{meter.per_write(idle, requests)['cpu']:,.0f} µs",
-            f"{divide(side.wal_bytes() - logged, writes) / 1000:.1f} KB"]
+    totals = {name: sum(turn[name] for turn in turns) for name in ("requests", "writes", "perSecond")}
+    return {**totals, **{name: count - before[name] for name, count in read_bytes().items()},
+            "stored": side.history_bytes() - stored, "clients": len(sessions) * clients, "resident": max(resident),
+            "writeRate": sum(turn["writes"] / turn["seconds"] for turn in turns),
+            "p99": max(median([turn], "p99Ms") for turn in turns), "cpu": meter.per_write(idle, 1)["cpu"]}
 
 
 def regions(stage: Stage) -> str:
@@ -82,12 +88,29 @@ def regions(stage: Stage) -> str:
     realistic.install_schema(side.node, schema=realistic.SCHEMA | {"access": {"read": ["id"]}})
     call(side.node, "PUT", "/actions/purchase", PLAYER_ACTION)
     side.wait_replicated()
+    empty_disk, empty_memory = side.history_bytes(), resident_bytes(side.pids[0])
     sessions = [create_players(stage, node, each) for node in side.cluster]
     stage.settle(side)
-    (idle,) = stage.idle_meters(side)
-    return markdown(["clients", "requests", "of which purchases", "p99 of the slowest region", "CPU per request",
-                     "write-ahead log per purchase"],
-                    *(play_in_regions(stage, side, idle, sessions, clients) for clients in (each // 2, each)))
+    (idle,), count = stage.idle_meters(side), len(sessions)
+    player_disk = (side.history_bytes() - empty_disk) / count / (count * each)
+    half, full = (play_in_regions(stage, side, idle, sessions, clients) for clients in (each // 2, each))
+    reads = play_in_regions(stage, side, idle, sessions, each, write_percent=0)
+    read_us, purchases = reads["cpu"] / reads["requests"], count * max(1, full["writes"])
+    costs = {"CPU time for a local read": f"{read_us:,.0f} µs",
+             "CPU time for a purchase in any region":
+                 f"{max(1, full['cpu'] - read_us * (full['requests'] - full['writes'])) / purchases:,.0f} µs",
+             "disk for a purchase and its five reads": f"{max(0, full['stored']) / purchases:,.0f} bytes",
+             "replication sent for a purchase in any region": f"{full['sent'] / purchases:,.0f} bytes",
+             "disk for a new player": f"{player_disk / 1000:.1f} KB",
+             "resident memory for an online player":
+                 f"{max(0, full['resident'] - empty_memory) / full['clients'] / 1000:.1f} KB"}
+    return (markdown(["clients", "purchases/s", "reads/s", "p99 of the slowest region", "CPU per request",
+                      "write-ahead log per purchase"],
+                     *([f"{one['clients']:,}", f"{one['writeRate']:,.0f}",
+                        f"{one['perSecond'] - one['writeRate']:,.0f}", milliseconds(one["p99"]),
+                        f"{one['cpu'] / one['requests']:,.0f} µs",
+                        f"{divide(one['logged'], one['writes']) / 1000:.1f} KB"] for one in (half, full))) + "\n"
+            + markdown([f"each region, with {full['clients']:,} clients in total", "cost"], *costs.items()))
 
 
 def open_accounts(stage: Stage, count: int) -> dict[Side, list[str]]:
@@ -147,4 +170,5 @@ def disk_writes(stage: Stage) -> str:
     return markdown(["write", "sent to the device", "PostgreSQL's write-ahead log"], *rows)
 
 
-DEPLOYMENTS: dict[str, Measurement] = {"regions": regions, "transfers": transfers, "disk-writes": disk_writes}
+DEPLOYMENTS: dict[str, Measurement] = {"regions": regions, "baseline": baseline, "transfers": transfers,
+                                       "disk-writes": disk_writes}

@@ -19,7 +19,7 @@ from typing import Callable, Sequence
 import cache_hits
 from benchmark_meters import resident_bytes, stolen_seconds, thread_us
 from benchmark_sides import NodeSide, RedisSide, wait_quiet
-from benchmark_table import Turn, divide, median, milliseconds, split_page, stated_machine
+from benchmark_table import Turn, divide, median, milliseconds, split_page
 from realistic_games import REDIS_PURCHASE_WITH_PLAYER, Game, Stage, player_json
 from support.realistic import ITEMS, PRICE
 from support.redis import Redis
@@ -87,15 +87,13 @@ def saturation(stage: Stage) -> str:
              "three regions": Game(stage, stage.node(regions=3), players),
              "Redis": Game(stage, RedisSide(stage.stack), players),
              "Redis, whole player": Game(stage, RedisSide(stage.stack), players, script=REDIS_PURCHASE_WITH_PLAYER)}
-    rates, costs = [], []
-    for name, one in metered(stage, games, lambda _: ["--clients", clients]).items():
-        turn = games[name].play("--clients", clients, "--seconds", stage.options.seconds)
-        wait_quiet([games[name].side], 10 * stage.options.scale)
+    stage.settle(*(game.side for game in games.values()))
+    rates = []
+    for name, game in games.items():
+        turn = game.play("--clients", clients, "--seconds", stage.options.seconds)
+        wait_quiet([game.side], 10 * stage.options.scale)
         rates.append([f"purchases, {name}", f"{math.ceil(turn['perSecond']):,}/s", p99(turn)])
-        costs.append([f"a purchase, {name}", f"{one['cpu']:,.0f} µs", f"{one['busiest']:,.0f} µs"])
-    return (markdown([f"a burst of {stage.options.seconds:g} s", "rate", "p99"], *rates) + "\n"
-            + markdown([f"{WRITES_PER_CHECKPOINT} purchases per checkpoint", "CPU per write", "busiest thread"],
-                       *costs))
+    return markdown([f"a burst of {stage.options.seconds:g} s", "rate", "p99"], *rates)
 
 
 def soak(stage: Stage, postgres: bool = False) -> str:
@@ -152,7 +150,7 @@ def hit_rate(stage: Stage) -> str:
     budget = max(1 << 20, total // 10)
     side.node.extra.update(GS_L1_BYTES=str(budget), REDIS_URL=redis.url)
     wait_for("the history index", lambda: side.metric("gs_store_records_behind") == 0, 120)
-    stored = side.disk_bytes()  # Its restart applies the settings.
+    side.disk_bytes()  # Its restart applies the settings.
     wait_for("the eviction", lambda: side.state_bytes() <= budget, 120)
     weights = list(itertools.accumulate(1 / rank for rank in range(1, players + 1)))
     draw = random.Random(1)
@@ -160,8 +158,7 @@ def hit_rate(stage: Stage) -> str:
     cache_hits.read(side.node, reads[:len(reads) // 2])
     levels = cache_hits.read(side.node, reads[len(reads) // 2:])
     counts = [levels["l1"], levels["l2"], levels["l1"] + levels["l2"], levels["l3"]]
-    return (f"The memory budget is {budget / total:.0%} of what {players:,} players need. A new player takes "
-            f"{stored / players / 1000:.1f} KB on disk.\n\n"
+    return (f"The memory budget is {budget / total:.0%} of what {players:,} players need.\n\n"
             + markdown(["served by", "memory", "Redis", "either cache", "SQLite"],
                        ["share of reads", *(f"{count / levels.total():.1%}" for count in counts)]))
 
@@ -213,28 +210,19 @@ def keys(stage: Stage) -> str:
 
 def headline(page: Path) -> str:
     """The figures of the README, from the blocks of the page."""
-    blocks = {row: split_page(str(page), row)[1] for row in ("regions", "soak-postgres", "soak", "saturation")}
-    tables = {row: [line[2:-2].split(" | ") for line in block.splitlines() if line.startswith("| ")][1:]
-              for row, block in blocks.items()}
-    rows = [["three regions on PostgreSQL (recommended)", f"{clients} sessions, 1 minute", requests, latency]
-            for clients, requests, _, latency, *_ in tables["regions"]]
-    for row, title in (("soak-postgres", "one node on PostgreSQL"), ("soak", "one node on SQLite")):
-        _, clients, minutes, writes, reads, overall, worst, _ = tables[row][0]
-        rows.append([title, f"{clients} sessions, {minutes} minutes",
-                     f"{writes} writes/s and {reads} reads/s", f"{overall}; {worst} in the worst minute"])
-    bursts = {label: figures for label, *figures in tables["saturation"]}
-    for name, title in (("SQLite", "one node on SQLite"), ("PostgreSQL", "one node on PostgreSQL"),
-                        ("Redis", "a Redis script, for comparison")):
-        rows.append([title, "a burst of purchases", *bursts[f"purchases, {name}"]])
-    failed = "".join(f"- Row `{row}`: {line}\n" for row, block in blocks.items()
+    runs = {"soak-postgres": "with one region", "regions": "with three regions", "baseline": "without pauses"}
+    blocks = {row: split_page(str(page), row)[1] for row in runs}
+    soak_rows, region_rows, baseline_rows = (
+        [line[2:-2].split(" | ") for line in block.partition("\n\n")[0].splitlines() if line.startswith("| ")]
+        for block in blocks.values())
+    _, clients, minutes, writes, reads, overall, worst, _ = soak_rows[1]
+    rows = [[f"one region, {clients} sessions, {minutes} minutes", writes, reads,
+             f"{overall}; {worst} in the worst minute"],
+            *([f"three regions, {row[0]} sessions, 1 minute", *row[1:4]] for row in region_rows[1:])]
+    failed = "".join(f"\nThe run {runs[row]} had {line.removeprefix('Failures: ')}\n" for row, block in blocks.items()
                      for line in block.splitlines() if line.startswith("Failures: "))
-    origins: dict[str, list[str]] = {}
-    for row, block in blocks.items():
-        origin = block[block.index("Measured with "):].partition(", by ")[0]
-        origins.setdefault(origin if " on " in origin else f"{origin} on {stated_machine(str(page))}", []).append(row)
-    return (markdown(["deployment", "load", "requests", "p99 latency"], *rows) + "\n"
-            + "".join(f"{origin}, by `tests/bench/run.sh --rows {','.join(names)}`.\n"
-                      for origin, names in origins.items()) + failed)
+    return (markdown(["on PostgreSQL", "purchases/s", "reads/s", "p99 latency"], *rows) + "\n"
+            + markdown(*(row[:3] for row in baseline_rows)) + failed)
 
 
 Measurement = Callable[[Stage], str]

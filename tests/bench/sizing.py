@@ -4,7 +4,7 @@
 usage: sizing.py [--players N,N,...] [ASSUMPTION]...     prints the table for your game
        sizing.py --write | --check                       updates or verifies the table in docs/capacity.md
 
-docs/capacity.md explains the arithmetic. The figures come from the tables of that page and of docs/performance.md.
+README.md explains the arithmetic. The figures come from the tables of docs/capacity.md and docs/performance.md.
 """
 import argparse
 import dataclasses
@@ -15,13 +15,12 @@ import sys
 
 DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs"
 CAPACITY, PERFORMANCE = DOCS / "capacity.md", DOCS / "performance.md"
-PLAYERS = (10_000, 1_000_000, 10_000_000)
+PLAYERS = (10_000, 250_000, 1_000_000, 10_000_000)
 SHARDS_MAX = REGIONS_MAX = 64
 # A shard is planned with at most the players and the connections that the benchmarks cover.
 SHARD_PLAYERS, SHARD_CONNECTIONS = 1_000_000, 10_000
 DAY_SECONDS = 86_400
 MACHINE_CORES = 2
-KEYS_IN_MEMORY = 50_000  # the default of GS_REQUESTS_IN_MEMORY, and as many for the next file
 
 
 class MissingFigure(Exception):
@@ -37,7 +36,7 @@ class Game:
     writes_per_minute: float = 6
     reads_per_minute: float = 30
     mean_percent: float = 50
-    retention_days: float = 30
+    retention_days: float = 365  # of GS_AUDIT_DAYS, and of GS_RETENTION in deploy/production.env
     utilization_percent: float = 50
 
     def describe(self) -> str:
@@ -46,8 +45,8 @@ class Game:
                 " online at the peak, each with a WebSocket.\n"
                 f"- An online player causes {self.writes_per_minute:g} durable writes and {self.reads_per_minute:g}"
                 " reads per minute.\n"
-                f"- The mean load is {self.mean_percent:g}% of the peak. At the peak, a shard runs at"
-                f" {self.utilization_percent:g}% of its measured throughput or less.\n"
+                f"- The mean load is {self.mean_percent:g}% of the peak. At the peak, a machine's cores are"
+                f" at most {self.utilization_percent:g}% busy.\n"
                 f"- Events and audit entries are retained for {self.retention_days:g} days.\n")
 
 
@@ -75,52 +74,34 @@ def size(count: float) -> str:
     return in_units(count, ("bytes", "KB", "MB", "GB", "TB", "PB"))
 
 
-def by_size(relative_size: float, tenth: float, whole: float) -> float:
-    """A cost that was measured for the realistic player and for a tenth of it, extended along a straight line."""
-    return max(min(tenth, whole), whole + max(0, whole - tenth) * (relative_size - 1) / 0.9)
-
-
-def sustained_writes(relative_size: float) -> float:
-    """The writes per second of one machine. The CPU times include the checkpoints, and the measured rate does not."""
-    rate = cell(PERFORMANCE, "purchases, PostgreSQL", 1)
-    cpu_us, thread_us = (cell(PERFORMANCE, "a purchase, PostgreSQL", column) for column in (1, 2))
-    # A larger state adds its work to every write, whether or not writes share a commit.
-    tenth_us, whole_us = (cell(PERFORMANCE, row, 1) for row in ("minimal, a tenth of the size", "default"))
-    more_us = max(0, by_size(relative_size, tenth_us, whole_us) - whole_us)
-    return 1e6 / (max(1e6 / rate, cpu_us / MACHINE_CORES, thread_us) + more_us / MACHINE_CORES)
-
-
 def estimate(game: Game, players: int) -> dict[str, str]:
     relative_size = game.state_kb / figure(PERFORMANCE, r"players of # KB make")
     online = players * game.online_percent / 100
-    writes = online * game.writes_per_minute / 60
-    local_requests = (writes + online * game.reads_per_minute / 60) / game.regions
+    writes, reads = (online * per_minute / 60 for per_minute in (game.writes_per_minute, game.reads_per_minute))
     daily_writes = writes * game.mean_percent / 100 * DAY_SECONDS
     utilization = game.utilization_percent / 100
-    shard_writes = sustained_writes(relative_size) * utilization
-    shards = math.ceil(max(writes / shard_writes, players / SHARD_PLAYERS, online / game.regions / SHARD_CONNECTIONS))
-    router_cores = local_requests * cell(PERFORMANCE, "one shard, saturated", 3) / 1e6 / utilization
+    cores = (writes * cell(PERFORMANCE, "CPU time for a purchase in any region", 1) + reads / game.regions
+             * cell(PERFORMANCE, "CPU time for a local read", 1)) * max(1, relative_size) / 1e6
+    shards = math.ceil(max(cores / utilization / MACHINE_CORES, players / SHARD_PLAYERS,
+                           online / game.regions / SHARD_CONNECTIONS))
+    router_cores = (writes + reads) / game.regions * cell(PERFORMANCE, "one shard, saturated", 3) / 1e6 / utilization
 
-    cached_kb = by_size(relative_size,
-                        *(cell(PERFORMANCE, row, 3) for row in ("minimal, a tenth of the size", "minimal")))
-    socket_kb = figure(PERFORMANCE, r"^\| 10,000 WebSocket clients \|[^|]* # KB")
-    key_memory = min(KEYS_IN_MEMORY, daily_writes / shards) * figure(PERFORMANCE, r"key takes # bytes of memory")
     memory = (players * 2 * cell(CAPACITY, "evicted, only in SQLite", 1)
-              + online * 1000 * cached_kb + online / game.regions * 1000 * (socket_kb + game.state_kb))
-    key = cell(CAPACITY, "in files", 3)
-    stored = cell(CAPACITY, "one event per commit, with `Idempotency-Key`", 2) - key  # A key's file lasts one day.
-    player_disk = 1000 * relative_size * figure(PERFORMANCE, r"A new player takes # KB on disk")
-    disk = daily_writes * (stored * game.retention_days + key) + players * player_disk
+              + online * 1000 * max(1, relative_size) * cell(PERFORMANCE, "resident memory for an online player", 1))
+    key_bytes = 2 * cell(CAPACITY, "in files", 3)  # A key lasts one day, in a file and in a table.
+    disk = (daily_writes * (cell(PERFORMANCE, "disk for a purchase and its five reads", 1) * game.retention_days
+                            + key_bytes)
+            + players * 1000 * relative_size * cell(PERFORMANCE, "disk for a new player", 1))
     with_3, with_16 = (cell(CAPACITY, "bytes sent to each peer for an event with its own commit", i) for i in (1, 2))
-    sent = (with_3 + (with_16 - with_3) * (game.regions - 3) / (16 - 3)) * (game.regions - 1) / game.regions
+    growth = (1 + (with_16 / with_3 - 1) * (game.regions - 3) / (16 - 3)) * (1 - 1 / game.regions) / (1 - 1 / 3)
+    sent = cell(PERFORMANCE, "replication sent for a purchase in any region", 1) * growth
     return {
-        "peak writes per second, in all regions together": f"{writes:,.0f}",
+        "writes and reads per second at the peak, in all regions": f"{writes:,.0f} and {reads:,.0f}",
         "shards": f"{shards:,}" + (f" (over the limit of {SHARDS_MAX})" if shards > SHARDS_MAX else ""),
+        "sessions per shard, in all regions": f"{online / shards:,.0f}",
         "machines per region, with a standby for each shard": f"{2 * shards:,}",
-        "machines in all regions": f"{2 * shards * game.regions:,}",
         "proxy or router cores per region": f"{math.ceil(router_cores):,}",
-        "memory per machine for states and connections": size(memory / shards),
-        "memory per machine for idempotency keys": size(key_memory),
+        "resident memory of each node": size(memory / shards),
         "disk per machine": size(disk / shards),
         "disk per region, with the standbys": size(2 * disk),
         "replication sent by each region, at the peak": in_units(8 * writes * sent,

@@ -8,6 +8,7 @@ import benchmark
 import benchmark_meters
 import script_rows
 import sizing
+from baseline_row import FunctionSide
 from benchmark_sides import RedisSide
 from benchmark_table import failures, markers, split_page, write_page
 from deployment_rows import DEPLOYMENTS
@@ -17,27 +18,22 @@ from support.realistic import purchase
 
 PROGRAM, LOAD = map(os.path.abspath, sys.argv[1:3])
 FIGURES = {
-    "cost": "500 players of 7.0 KB make 1,000 purchases per second\n"
-            "| default | 580 µs | 1 µs | 20.0 KB | 1 ms |\n"
-            "| minimal | 450 µs | 1 µs | 20.0 KB | 1 ms |\n"
-            "| minimal, a tenth of the size | 400 µs | 1 µs | 2.0 KB | 1 ms |\n",
-    "saturation": "| a burst |\n| purchases, SQLite | 9,000/s | 7 ms |\n| purchases, Redis | 9,900/s | 8 ms |\n"
-                  "| purchases, PostgreSQL | 8,000/s | 9 ms |\n\n| a purchase, PostgreSQL | 400 µs | 100 µs |\n",
-    "regions": "| clients |\n| 1,500 | 1,807/s | 307/s | 6.5 ms |\n| 3,000 | 3,100/s | 500/s | unbounded |\n",
-    "small": "| 10,000 WebSocket clients | p99 4 ms, 5.0 KB |\n",
-    "soak": "| workload |\n| sessions | 10,000 | 30 | 2,048 | 10,002 | 12.5 ms | 47.5 ms | 102.0 KB |\n\n"
-            "Failures: 3 error responses.\n",
+    "cost": "500 players of 7.0 KB make 1,000 purchases per second\n",
+    "baseline": "| a purchase | ours | theirs | ratio |\n| purchases per second | 8,000 | 4,000 | 2.00 |\n",
+    "regions": "| clients |\n| 1,500 | 307 | 1,500 | 6.5 ms |\n| 3,000 | 500 | 2,600 | unbounded |\n\n"
+               "| CPU time for a local read | 60 µs |\n| CPU time for a purchase in any region | 400 µs |\n"
+               "| disk for a purchase and its five reads | 500 bytes |\n| disk for a new player | 10.0 KB |\n"
+               "| replication sent for a purchase in any region | 300 bytes |\n"
+               "| resident memory for an online player | 50.0 KB |\n\nFailures: 3 error responses.\n",
     "soak-postgres": "| workload |\n| sessions | 10,000 | 30 | 2,047 | 10,001 | 21.5 ms | 64.5 ms | 49.0 KB |\n",
-    "keys": "A recent idempotency key takes 300 bytes of memory.\n",
-    "hit-rate": "A new player takes 20.0 KB on disk.\n",
 }
 
 
 class Manual(unittest.TestCase):
     def test_every_block_has_its_conditions_and_the_derived_tables_are_current(self):
         options = types.SimpleNamespace(page=None, no_page=False, scale=1, rows=benchmark.GROUPS["manual"])
-        for row in {*options.rows, "small", "soak", "soak-postgres", "market"} - set(benchmark.ROWS):
-            self.assertRegex(split_page(benchmark.page_of(options, row), row)[1], r"\nMeasured with .*, by `.*`.\n$")
+        for row in {*options.rows, "small", "soak-postgres", "market"} - set(benchmark.ROWS):
+            self.assertRegex(split_page(benchmark.page_of(options, row), row)[1], r"\nMeasured .*by `.*`.\n$")
         self.assertEqual(split_page(benchmark.README)[1], headline(sizing.PERFORMANCE))
         self.assertIn("| shards | ", sizing.current_page())
 
@@ -86,7 +82,7 @@ class Realistic(unittest.TestCase):
                               capture_output=True, text=True)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual("".join(split_page(self.page, row)[1] + "\n" for row in rows), done.stdout)
-        self.assertIn("| 10 sessions, ", headline(self.page))
+        self.assertIn("| one region, 10 sessions, ", headline(self.page))
         self.assertIn("| shards | ", sizing.current_page())
 
     def test_a_failed_row_keeps_its_block_and_the_next_row_updates_the_pages(self):
@@ -117,19 +113,28 @@ class Realistic(unittest.TestCase):
                 meter.stop()
         self.assertEqual(busy.per_write(idle, 10), {"cpu": 60, "busiest": 40})
 
-    def test_sizing_follows_the_state_size(self):
-        small, usual, large = (sizing.estimate(sizing.Game(state_kb=kb), 1_000_000) for kb in (1, 7, 49))
-        self.assertEqual([one["shards"] for one in (small, usual, large)], ["4", "4", "16"])
-        self.assertEqual(usual["memory per machine for idempotency keys"], "15 MB")
-        self.assertRegex(usual["memory per machine for states and connections"], r"^[678]\d0 MB$")  # 500 for states
-        self.assertRegex(small["memory per machine for states and connections"], r"^[123]\d0 MB$")
+    def test_sizing_follows_the_reads_and_the_state_size(self):
+        small, usual, large = (sizing.estimate(sizing.Game(state_kb=kb), 990_000) for kb in (1, 7, 49))
+        self.assertEqual([one["shards"] for one in (small, usual, large)], ["5", "5", "35"])  # 3.96 and 0.99 cores
+        self.assertEqual(sizing.estimate(sizing.Game(reads_per_minute=300), 990_000)["shards"], "14")
+        self.assertEqual(usual["resident memory of each node"], "1.1 GB")
+        self.assertEqual(usual["disk per machine"], "16 TB")  # 428 million purchases a day for 365 days
+        self.assertEqual(usual["replication sent by each region, at the peak"], "24 Mbit/s")
 
     def test_the_headline_has_the_figures_and_the_failures(self):
-        for text in ("1,807/s | 6.5 ms", "3,100/s | unbounded", "10,000 sessions, 30 minutes", "12.5 ms; 47.5 ms",
-                     "2,048 writes/s and 10,002 reads/s", "9,000/s | 7 ms", "8,000/s | 9 ms", "9,900/s | 8 ms",
-                     "version 9 on 4 cores, by `tests/bench/run.sh --rows regions,soak-postgres,soak,saturation`",
-                     "PostgreSQL | 10,000 sessions, 30 minutes | 2,047 writes/s", "3 error responses"):
+        for text in ("1,500 sessions, 1 minute | 307 | 1,500 | 6.5 ms |", "500 | 2,600 | unbounded |",
+                     "10,000 sessions, 30 minutes | 2,047 | 10,001 | 21.5 ms; 64.5 ms",
+                     "| purchases per second | 8,000 | 4,000 |\n", "with three regions had 3 error responses."):
             self.assertIn(text, headline(self.page))
+
+    def test_the_stored_function_checks_the_balance_and_counts_a_retry_once(self):
+        side = FunctionSide(self.enterContext(contextlib.ExitStack()), 2)
+        for key, gold, count in (("a", 999_995, 5), ("a", 999_995, 5), ("b", 999_990, 6)):
+            self.assertEqual(side.server.query(f"SELECT * FROM purchase(md5('{key}')::uuid, 1, 3)", "bench"),
+                             [[str(gold), str(count)]])
+        self.assertEqual(side.stored_writes(), 2)
+        with self.assertRaisesRegex(RuntimeError, "wallets_gold_check"):
+            side.server.query("UPDATE wallets SET gold = 4; SELECT purchase(gen_random_uuid(), 1, 3)", "bench")
 
 
 if __name__ == "__main__":
