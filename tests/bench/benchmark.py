@@ -179,10 +179,10 @@ def page_of(options: argparse.Namespace, block: str) -> str | None:
 
 
 def publish(options: argparse.Namespace, text: str, block: str) -> None:
-    text += "\n" + conditions(options, block)
+    text += "\n" + conditions(options, block).replace(f" {stated_conditions(str(sizing.PERFORMANCE))}, by ", " by ")
     print(text, flush=True)
     if page := page_of(options, block):
-        write_page(page, text.replace(f" {stated_conditions(str(sizing.PERFORMANCE))}, by ", " by "), block)
+        write_page(page, text, block)
         if sizing.PERFORMANCE.samefile(page) or sizing.CAPACITY.samefile(page):
             sizing.update_page()
             write_page(str(README), headline(sizing.PERFORMANCE))
