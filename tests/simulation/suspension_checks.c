@@ -182,6 +182,16 @@ static bool is_listed(struct sim_world *world, const struct acknowledged *write)
     return listed;
 }
 
+bool sim_was_suspended(const struct sim_world *world, uint32_t node) {
+    const struct gs_closings *closings = world->nodes[0].core->closings;
+    bool was = false;
+    for (uint32_t i = 0; i < closings->suspension_count; i++) {
+        const struct gs_suspension *suspension = &closings->suspensions[i];
+        was = was || (suspension->held.seq > 0 && same_key(&suspension->key, &world->nodes[node].keys.public_key));
+    }
+    return was;
+}
+
 static void check_copies(struct sim_world *world, const struct acknowledged *write, bool is_kept, bool is_promised) {
     const bool has_period = world->plan.suspend_after_ms[write->node] > 0;
     uint32_t regions = 0;
@@ -192,9 +202,10 @@ static void check_copies(struct sim_world *world, const struct acknowledged *wri
         if (is_kept || loss == NULL) {
             continue;
         }
+        const bool is_voter = i != write->node || (!is_promised && !sim_was_suspended(world, i));
         if (loss->cause == SIM_LOSS_FAULT) {
             exemption = "one region lost its disk, and the other was suspended";
-        } else if (i != write->node && world->play->disk_lost_ms[i] > 0 && !(is_promised && has_period)) {
+        } else if (is_voter && world->play->disk_lost_ms[i] > 0 && !(is_promised && has_period)) {
             exemption = "a voter stored it after the loss of its disk and its vote";
         }
     }

@@ -4,6 +4,7 @@
 #include "node/core/replica.h"
 #include "node/core/waits/copies.h"
 #include "tests/simulation/losses.h"
+#include "tests/simulation/suspension_checks.h"
 #include "tests/simulation/suspension_play.h"
 #include "tests/simulation/suspensions.h"
 
@@ -72,7 +73,8 @@ static const char *find_excuse(const struct sim_world *world, const struct gs_he
         if (loss != NULL && loss->cause == SIM_LOSS_FAULT) {
             return "one region lost its disk, and the other was suspended";
         }
-        if (loss != NULL && world->play->disk_lost_ms[i] > 0 && is_of_other_region(world, i, event)) {
+        const bool is_voter = is_of_other_region(world, i, event) || !sim_was_suspended(world, i);
+        if (loss != NULL && world->play->disk_lost_ms[i] > 0 && is_voter) {
             return "a voter stored it after the loss of its disk and its vote";
         }
     }

@@ -53,7 +53,7 @@ static void restart_after_cut(struct taken_out *taken, bool found) {
     struct gs_buffer record = author_write(fixture, 0, "b", "[{'op':'increment','path':'/n','by':5}]", NULL);
     const struct gs_cut cut = {.found = found};
     taken->note = &fixture->notes[CORE_NOTES_MAX - 1];
-    gs_cut_note_name(&cut, true, &(gs_hash){{1}}, 0, taken->note->name);
+    gs_cut_note_name(&cut, true, &(struct gs_cut_series){0}, taken->note->name);
     gs_cut_note_begin(1, &taken->note->bytes);
     gs_buffer_append(&taken->note->bytes, record.bytes, record.length);
     gs_buffer_close(&record);
@@ -116,7 +116,7 @@ static void test_writes_to_things_with_homes_are_listed_at_once(void **state) {
     struct taken_out *taken = *state;
     struct core_fixture *fixture = &taken->fixture;
     struct gs_core_note *note = &fixture->notes[CORE_NOTES_MAX - 1];
-    gs_cut_note_name(&(struct gs_cut){0}, true, &(gs_hash){{1}}, 0, note->name);
+    gs_cut_note_name(&(struct gs_cut){0}, true, &(struct gs_cut_series){0}, note->name);
     gs_cut_note_begin(BATCHES, &note->bytes);
     for (uint32_t i = 0; i < BATCHES; i++) {
         struct gs_buffer record = author_write(fixture, 0, "a", "[{'op':'increment','path':'/n','by':5}]", NULL);
@@ -139,7 +139,7 @@ static void test_a_write_that_waits_for_rights_is_not_listed(void **state) {
     struct gs_buffer record = author_write(fixture, 0, "b", creation, NULL);
     gs_buffer_close(&record);
     record = author_write(fixture, 0, "b", "[{'op':'increment','path':'/g','by':-5}]", NULL);
-    gs_cut_note_name(&(struct gs_cut){0}, true, &(gs_hash){{1}}, 0, note->name);
+    gs_cut_note_name(&(struct gs_cut){0}, true, &(struct gs_cut_series){0}, note->name);
     gs_cut_note_begin(1, &note->bytes);
     gs_buffer_append(&note->bytes, record.bytes, record.length);
     gs_buffer_close(&record);

@@ -42,7 +42,8 @@ static int open_pair(void **state) {
     open_core(&pair->returned);
     open_core(&pair->other);
     struct gs_core_note *note = &pair->returned.notes[CORE_NOTES_MAX - 1];
-    gs_cut_note_name(&(struct gs_cut){.found = true, .is_suspension = true}, true, &(gs_hash){{1}}, 0, note->name);
+    gs_cut_note_name(&(struct gs_cut){.found = true, .is_suspension = true}, true, &(struct gs_cut_series){0},
+                     note->name);
     gs_write_array(&note->bytes, 3);
     gs_write_uint(&note->bytes, 2);
     gs_write_array(&note->bytes, EVENTS);

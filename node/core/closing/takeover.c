@@ -24,6 +24,7 @@
 #include "node/core/state/expiry_tombstones.h"
 #include "node/core/timers/timers.h"
 #include "node/core/waits/waits.h"
+#include "node/core/write/spend.h"
 #include "node/core/write/write.h"
 
 #include <globalstate/rights.h>
@@ -54,14 +55,10 @@ struct taking {
 };
 
 static int add_op(struct taking *taking, const struct gs_path *path, struct gs_op kind, int64_t amount) {
-    struct gs_buffer number = {0};
     struct gs_op *op = &taking->ops[taking->count++];
     *op = kind;
-    gs_write_int(&number, amount);
-    void *value = number.failed == 0 ? gs_arena_copy(&taking->arena, number.bytes, number.length) : NULL;
-    op->value = gs_slice_make(value, number.length);
-    gs_buffer_close(&number);
-    return value != NULL ? gs_path_copy(path, &taking->arena, &op->path) : GS_ENOMEM;
+    op->value = gs_spend_encode_amount(&taking->arena, amount);
+    return op->value.bytes != NULL ? gs_path_copy(path, &taking->arena, &op->path) : GS_ENOMEM;
 }
 
 static int look_at_counter(void *context, const struct gs_rights *rights) {

@@ -50,6 +50,7 @@ int gs_cut_next(struct gs_cut_walk *walk, struct gs_slice bytes, enum gs_cut_fat
         return 0;
     }
     walk->begun = true;
+    walk->last = head;
     *ret_fate = is_ours(walk, &head) ? GS_CUT_OURS : GS_CUT_OTHERS;
     if (gs_vector_find(&walk->gone, &head.origin) != NULL) {
         return 0;
@@ -62,11 +63,20 @@ void gs_cut_close(struct gs_cut_walk *walk) {
     gs_vector_close(&walk->gone);
 }
 
-void gs_cut_note_name(const struct gs_cut *cut, bool ours, const gs_hash *first, uint32_t number, char ret_name[81]) {
+void gs_cut_series_add(struct gs_cut_series *series, const gs_hash *batch) {
+    series->first = series->notes == 0 && series->count == 0 ? *batch : series->first;
+    for (unsigned i = 0; i < sizeof series->digest; i++) {
+        series->digest ^= (uint32_t)batch->bytes[i] << (8 * i);
+    }
+    series->count++;
+}
+
+void gs_cut_note_name(const struct gs_cut *cut, bool ours, const struct gs_cut_series *series, char ret_name[81]) {
     char text[2 * 16 + 1];
-    sodium_bin2hex(text, sizeof text, first->bytes, 16);
+    sodium_bin2hex(text, sizeof text, series->first.bytes, 16);
     const char *prefix = cut->found ? GS_NOTE_FOUND : ours ? GS_NOTE_IMPORT : GS_NOTE_LEFT;
-    snprintf(ret_name, 81, "%s%s-%u", cut->is_suspension ? GS_NOTE_SUSPENDED : prefix, text, (unsigned)number);
+    snprintf(ret_name, 81, "%s%s-%u-%08x", cut->is_suspension ? GS_NOTE_SUSPENDED : prefix, text,
+             (unsigned)series->notes, (unsigned)series->digest);
 }
 
 void gs_cut_note_begin(uint32_t count, struct gs_buffer *out) {

@@ -30,6 +30,7 @@ struct gs_cut_walk {
     gs_public_key key;                   /* of this node */
     char region[GS_REGION_NAME_MAX + 1]; /* of this node */
     struct gs_vector gone;               /* first event of each origin that is taken out, in `seq` */
+    struct gs_batch_head last;           /* of the last record that was taken out, which it borrows */
     bool begun;                          /* a record was taken out: the log changes from here on */
 };
 
@@ -43,8 +44,18 @@ void gs_cut_close(struct gs_cut_walk *walk);
  * (`note` is appended to), to be durable before the cut. 0, GS_ENOMEM, or what is wrong with the record. */
 int gs_cut_decision(struct gs_slice record, char ret_name[81], struct gs_buffer *note, bool *ret_found);
 
-/* The note that keeps records for import: its form is [1, [record, …]], and `number` makes names different. */
-void gs_cut_note_name(const struct gs_cut *cut, bool ours, const gs_hash *first, uint32_t number, char ret_name[81]);
+/* The records that one cut saves in a series of notes. A restored peer can bring removed records back, so a later cut
+ * can begin with the same record. Its notes must replace only notes that have exactly the same records. */
+struct gs_cut_series {
+    gs_hash first;   /* of the first batch */
+    uint32_t digest; /* of all batches so far */
+    uint32_t notes;  /* that are complete */
+    uint32_t count;  /* of the records in the next note */
+};
+
+void gs_cut_series_add(struct gs_cut_series *series, const gs_hash *batch);
+/* The series' next note, whose form is [1, [record, …]]. */
+void gs_cut_note_name(const struct gs_cut *cut, bool ours, const struct gs_cut_series *series, char ret_name[81]);
 void gs_cut_note_begin(uint32_t count, struct gs_buffer *out);
 
 /* Appends the record without erased data to `out`, or nothing if it has none. */

@@ -25,6 +25,7 @@
 #include "node/core/state/idempotency.h"
 #include "node/core/state/strip.h"
 #include "node/core/waits/waits.h"
+#include "node/core/write/spend.h"
 #include "node/core/write/write.h"
 #include "node/core/write/writers.h"
 #include "node/model/actor.h"
@@ -241,14 +242,6 @@ int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice by
     return error != 0 || is_left ? error : add_note(core, name, bytes, is_copy);
 }
 
-static struct gs_slice make_number(struct gs_arena *arena, int64_t number) {
-    struct gs_buffer bytes = {0};
-    gs_write_int(&bytes, number);
-    struct gs_slice copy = gs_slice_make(gs_arena_copy(arena, bytes.bytes, bytes.length), bytes.length);
-    gs_buffer_close(&bytes);
-    return copy;
-}
-
 static bool same_path(const struct gs_path *a, const struct gs_path *b) {
     bool same = a->depth == b->depth;
     for (uint32_t i = 0; same && i < a->depth; i++) {
@@ -288,16 +281,16 @@ static int make_op(const struct gs_core *core, const struct gs_aggregate *state,
     case GS_OP_INCREMENT:
     case GS_OP_INCREMENT_BC:
     case GS_OP_SCORE_BY:
-        op->value = make_number(arena, change->by);
+        op->value = gs_spend_encode_amount(arena, change->by);
         return op->value.bytes != NULL ? 0 : GS_ENOMEM;
     case GS_OP_INCREMENT_ONCE:
         op->once = change->once;
-        op->value = make_number(arena, 0);
+        op->value = gs_spend_encode_amount(arena, 0);
         return op->value.bytes != NULL ? 0 : GS_ENOMEM;
     case GS_OP_GRANT_ONCE: /* it counts once, here, too */
         op->once = change->once;
         op->bound = change->bound;
-        op->value = make_number(arena, 0);
+        op->value = gs_spend_encode_amount(arena, 0);
         return op->value.bytes != NULL ? 0 : GS_ENOMEM;
     case GS_OP_TAKEOVER: /* like a draw, if a later change needed it (gs_stamp.takes_from) */
     case GS_OP_DRAW:     /* who needs it draws again */
@@ -305,7 +298,7 @@ static int make_op(const struct gs_core *core, const struct gs_aggregate *state,
             return 0;
         }
         op->kind = GS_OP_INCREMENT_BC;
-        op->value = make_number(arena, 0);
+        op->value = gs_spend_encode_amount(arena, 0);
         return op->value.bytes != NULL ? 0 : GS_ENOMEM;
     case GS_OP_GRANT:
         op->kind = GS_OP_CREATE;
@@ -315,7 +308,7 @@ static int make_op(const struct gs_core *core, const struct gs_aggregate *state,
         return 0;
     case GS_OP_TRANSFER: /* to the region's present life */
         target = gs_registry_find(core, &change->target);
-        op->value = make_number(arena, change->by);
+        op->value = gs_spend_encode_amount(arena, change->by);
         op->target = change->target;
         op->has_target = target == NULL;
         op->target_name = target != NULL ? gs_slice_make(target->region, strlen(target->region)) : op->target_name;

@@ -14,6 +14,7 @@
 #include "node/core/snapshot/giving.h"
 #include "node/core/state/erasure.h"
 #include "node/core/state/idempotency.h"
+#include "node/core/write/spend.h"
 #include "node/model/op_properties.h"
 
 #include <globalstate/json.h>
@@ -214,11 +215,8 @@ static int renew_grants(struct gs_write *write, struct gs_arena *arena) {
             if (op->once == NULL || op->member.length == 0 || gs_change_gain(op->again) == 0) {
                 continue;
             }
-            struct gs_buffer by = {0};
-            gs_write_int(&by, gs_change_gain(op->again));
-            op->value = gs_slice_make(by.failed == 0 ? gs_arena_copy(arena, by.bytes, by.length) : NULL, by.length);
+            op->value = gs_spend_encode_amount(arena, gs_change_gain(op->again));
             op->once = NULL;
-            gs_buffer_close(&by);
             if (op->value.bytes == NULL) {
                 return GS_ENOMEM;
             }

@@ -40,14 +40,19 @@ static int add(struct spending *spending, const struct gs_op *op) {
     return 0;
 }
 
-static int spend(struct spending *spending, const struct gs_rights *rights, int64_t held) {
+struct gs_slice gs_spend_encode_amount(struct gs_arena *arena, int64_t amount) {
     struct gs_buffer number = {0};
-    struct gs_op op = {.kind = GS_OP_INCREMENT};
-    gs_write_int(&number, -held);
-    const void *value = number.failed == 0 ? gs_arena_copy(spending->arena, number.bytes, number.length) : NULL;
-    op.value = gs_slice_make(value, number.length);
+    gs_write_int(&number, amount);
+    const void *bytes = number.failed == 0 ? gs_arena_copy(arena, number.bytes, number.length) : NULL;
+    const struct gs_slice value = gs_slice_make(bytes, number.length);
     gs_buffer_close(&number);
-    if (value == NULL || gs_path_copy(&rights->path, spending->arena, &op.path) != 0 || add(spending, &op) != 0) {
+    return value;
+}
+
+static int spend(struct spending *spending, const struct gs_rights *rights, int64_t held) {
+    struct gs_op op = {.kind = GS_OP_INCREMENT, .value = gs_spend_encode_amount(spending->arena, -held)};
+    if (op.value.bytes == NULL || gs_path_copy(&rights->path, spending->arena, &op.path) != 0 ||
+        add(spending, &op) != 0) {
         return GS_ENOMEM;
     }
     struct gs_op unset = {.kind = GS_OP_UNSET, .path = op.path, .type = GS_TYPE_BOUNDED_COUNTER, .leaves_rights = true};

@@ -78,5 +78,7 @@ void gs_spend_close(struct gs_core *core);
 /* Schedules a scan of all aggregates for unspent rights of removed bounded counters. Call it when another region's
  * rights may have passed to this one. */
 void gs_spend_request_scan(struct gs_core *core);
+/* Encodes the amount of an operation that the node writes itself, in `arena`. The bytes are NULL without memory. */
+struct gs_slice gs_spend_encode_amount(struct gs_arena *arena, int64_t amount);
 
 #endif

@@ -17,9 +17,7 @@ enum { NOTE_BYTES_FULL = 8 * 1024 * 1024 };
 
 struct pile {
     struct gs_buffer records;
-    uint32_t count;
-    uint32_t notes; /* that were written of it */
-    gs_hash first;  /* of the first batch ever put there */
+    struct gs_cut_series series;
 };
 
 struct cutting {
@@ -45,11 +43,11 @@ static int write_note(struct cutting *cutting, bool ours) {
     struct pile *pile = &cutting->piles[ours];
     struct gs_buffer note = {0};
     char name[81];
-    if (pile->count == 0) {
+    if (pile->series.count == 0) {
         return 0;
     }
-    gs_cut_note_name(&cutting->walk.cut, ours, &pile->first, pile->notes++, name);
-    gs_cut_note_begin(pile->count, &note);
+    gs_cut_note_name(&cutting->walk.cut, ours, &pile->series, name);
+    gs_cut_note_begin(pile->series.count, &note);
     gs_buffer_append(&note, pile->records.bytes, pile->records.length);
     int error = note.failed;
     if (error == 0 && cutting->config != NULL) {
@@ -58,20 +56,15 @@ static int write_note(struct cutting *cutting, bool ours) {
     error = error != 0 ? error : gs_note_place_put(cutting->notes, name, gs_slice_make(note.bytes, note.length));
     gs_buffer_close(&note);
     pile->records.length = 0;
-    pile->count = 0;
+    pile->series.count = 0;
+    pile->series.notes++;
     return error;
 }
 
 static int put_away(struct cutting *cutting, bool ours, struct gs_slice bytes) {
     struct pile *pile = &cutting->piles[ours];
-    struct gs_record record;
-    struct gs_batch_head head;
-    if (pile->notes == 0 && pile->count == 0 && gs_record_parse(bytes, &record) == 0 &&
-        gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0) {
-        pile->first = head.hash;
-    }
+    gs_cut_series_add(&pile->series, &cutting->walk.last.hash);
     gs_buffer_append(&pile->records, bytes.bytes, bytes.length);
-    pile->count++;
     *(ours ? &cutting->report->ours : &cutting->report->others) += 1;
     if (pile->records.failed != 0) {
         return pile->records.failed;
@@ -79,12 +72,8 @@ static int put_away(struct cutting *cutting, bool ours, struct gs_slice bytes) {
     return pile->records.length >= NOTE_BYTES_FULL ? write_note(cutting, ours) : 0;
 }
 
-static bool follows_point(const struct cutting *cutting, struct gs_slice bytes) {
-    struct gs_record record;
-    struct gs_batch_head head;
-    return gs_record_parse(bytes, &record) == 0 &&
-           gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0 &&
-           gs_origin_equal(&head.origin, &cutting->walk.cut.origin) && head.first_seq == cutting->walk.cut.seq + 1;
+static bool follows_point(const struct gs_cut_walk *walk) {
+    return gs_origin_equal(&walk->last.origin, &walk->cut.origin) && walk->last.first_seq == walk->cut.seq + 1;
 }
 
 static int keep_decision(const struct cutting *cutting, struct gs_slice record) {
@@ -109,7 +98,7 @@ static int on_record(void *context, uint64_t position, struct gs_slice record) {
     if (cutting->report->first == 0) {
         cutting->report->first = position;
         cutting->after = position - 1;
-        cutting->reaches = follows_point(cutting, record);
+        cutting->reaches = follows_point(&cutting->walk);
     }
     if (!cutting->reaches) {
         return GS_EUNSUPPORTED;
@@ -285,18 +274,14 @@ static int check_withdrawn(void *context, uint64_t position, struct gs_slice byt
     struct withdrawal *withdrawal = context;
     const struct gs_cut *cut = &withdrawal->walk.cut;
     enum gs_cut_fate fate = GS_CUT_KEEPS;
-    struct gs_record record;
-    struct gs_batch_head head;
-    int error = gs_cut_next(&withdrawal->walk, bytes, &fate);
+    const struct gs_batch_head *head = &withdrawal->walk.last;
+    const int error = gs_cut_next(&withdrawal->walk, bytes, &fate);
     if (error != 0 || fate == GS_CUT_KEEPS) {
         return error;
     }
-    error = gs_record_parse(bytes, &record);
-    error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
-    const struct gs_trust_entry *author =
-        error == 0 ? gs_trust_find_origin(withdrawal->trust, &head.origin, &head.incarnation) : NULL;
+    const struct gs_trust_entry *author = gs_trust_find_origin(withdrawal->trust, &head->origin, &head->incarnation);
     if (author == NULL) {
-        return error != 0 ? error : GS_EUNTRUSTED;
+        return GS_EUNTRUSTED;
     }
     withdrawal->report->ours++;
     if (withdrawal->region != NULL) {
@@ -304,7 +289,7 @@ static int check_withdrawn(void *context, uint64_t position, struct gs_slice byt
     }
     withdrawal->region = author->region;
     withdrawal->report->first = position;
-    return head.first_seq == cut->seq + 1 ? 0 : GS_ENOTFOUND;
+    return head->first_seq == cut->seq + 1 ? 0 : GS_ENOTFOUND;
 }
 
 int gs_withdraw_batches(struct gs_store *store, const struct gs_note_place *notes, const struct gs_trust *trust,
