@@ -19,6 +19,9 @@ add_project_arguments(
 if get_option('b_sanitize') != 'none'
   add_project_arguments('-fno-sanitize-recover=all', language: 'c')
 endif
+if get_option('tests') and cc.get_linker_id() == 'ld.lld'
+  add_project_link_arguments('-Wl,-O0,--threads=1', language: 'c') # Both shorten each of the hundreds of small links.
+endif
 sanitizer_sources = []
 if get_option('b_sanitize') == 'thread'
   sanitizer_sources = files('tests/support/seen_close.c', 'tests/support/seen_longjmp.c')

@@ -16,7 +16,7 @@ FEATURES = {
     "Personal data": ["page_personal-data", "erasure", "privacy"],
     "Validation": ["page_rules", "page_analytics", "renames", "sizes", "checked_edits", "rules_check", "analytics"],
     "Change delivery": ["page_subscriptions", "live_resume", "websocket_protocol", "subscriptions"],
-    "Storage": ["page_postgresql", "page_queries", "keep", "cache", "encodings", "redis_health"],
+    "Storage": ["page_postgresql", "page_queries", "keep", "encodings", "redis_health"],
     "Region failover": ["suspend"],
     "High availability": ["standby_provider", "drain"],
     "Scaling out": ["page_shards", "shards"],
@@ -30,10 +30,10 @@ CLUSTER_TESTS = {"openapi_patterns", "expected_failures"}.union(*FEATURES.values
 # The conventions that need no linter.
 CONVENTIONS = {"arrows", "layers", "cycles", "crdt_example", "reference", "version", "manual_links", "operations",
                "mutants_fit", "selection", "upgrading", "boundary"}
-# The other suites run whole, except for the tests that depend on speed, and the longest exhaustive searches and
-# comparisons of the layouts.
+# The other suites run whole, except for the tests that depend on speed, and the longest searches, transcripts and
+# comparisons.
 OMITTED = {"json", "wake", "postgres_server", "exhaustive_list", "exhaustive_set_aw", "exhaustive_set_rw",
-           "audit_layouts", "compact_events"}
+           "audit_layouts", "compact_events", "ranking", "transcript-members_many"}
 # Of the store tests that run again in the compact layout, the default run has only these.
 COMPACT = {"store_conformance_compact", "store_rewrite_compact"}
 

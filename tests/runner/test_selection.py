@@ -76,8 +76,8 @@ class Plans(unittest.TestCase):
         suites = {"integration", "simulation", "upgrade", "tidy", "unit", "conformance"}
         always = names(chosen("full", parts=[]))
         self.assertEqual(names(test for test in TESTS if test.suite in suites) - always, set())
-        self.assertLess({"upgrade", "released", "lint", "client_typescript", "client_go", "dashboard_sources",
-                         "market_sources"}, always)
+        self.assertLess({"upgrade", "released", "released_between", "lint", "client_typescript", "client_go",
+                         "dashboard_sources", "market_sources"}, always)
 
     def test_the_recorded_times_of_the_rest_fit_the_budget(self):
         times = read_times(path_of("rest"))

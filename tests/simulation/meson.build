@@ -7,7 +7,7 @@ simulation = static_library('simulation', files(
   '../../node/store/log/truncate.c',
   'log_reader.c', 'verdicts.c', 'verdicts_model.c', '../../node/store/index/version_list.c',
   '../../node/store/index/aggregate_log.c', '../../node/store/index/published_ops.c',
-  'isolation_checks.c', 'outages.c', 'suspension_checks.c', 'suspension_play.c', 'suspensions.c', 'workers.c',
+  'isolation_checks.c', 'known_signatures.c', 'outages.c', 'suspension_checks.c', 'suspension_play.c', 'suspensions.c', 'workers.c',
   ),
   tally,
   dependencies: [core, script, verdicts, test_batches, math],
@@ -113,6 +113,9 @@ test('simulation-replaced-row', simulate, args: ['--suspensions', '--options', '
 
 # A region is cut off just after another one has returned from its suspension.
 test('simulation-cut-after-a-return', simulate, args: ['--suspensions', '--options', 'shipped,fence', '--first', '1252', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
+# A restored heir brings a removed record back, so the returning region cuts its log twice at that record.
+test('simulation-cut-twice', simulate, args: ['--suspensions', '--options', 'shipped,fence', '--first', '8800990', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # Chains that each need one correction of the product.
 foreach name, seed : {'retired-links': '664', 'fresh-agreement': '1397'}

@@ -1,6 +1,8 @@
 """What a released version has left opens whole: its log, its answers, its clients' keys, in SQLite and in PostgreSQL.
 
-usage: test_released.py GLOBALSTATE
+usage: test_released.py GLOBALSTATE [--ends | --between] [CASE...]
+
+--ends opens only the first and the latest release, and --between only the others.
 """
 import re
 import signal
@@ -18,6 +20,8 @@ from support.releases import BY_VERSION, RELEASES
 from support.shard_cluster import shard_of
 
 PROGRAM = sys.argv.pop(1)
+PART = sys.argv.pop(1) if sys.argv[1:2] in (["--ends"], ["--between"]) else None
+OPENED = {None: RELEASES, "--ends": [RELEASES[0], RELEASES[-1]], "--between": RELEASES[1:-1]}[PART]
 FEED = "/events?limit=1000"
 PROSE = ("title", "detail")  # of a problem: the wording may change, unlike its status, code and field
 
@@ -86,7 +90,7 @@ class ReleasedData(unittest.TestCase):
         self.assertEqual(done.returncode, 0, f"{node.region}: {done.stdout}{done.stderr}")
 
     def test_all_versions(self):
-        for release in RELEASES:
+        for release in OPENED:
             with self.subTest(release), Postgres() as server, Released(PROGRAM, server, release.commit) as cluster:
                 self.check_answers(cluster)
                 cluster.wait_linked()
@@ -105,7 +109,7 @@ class ReleasedData(unittest.TestCase):
                                  f"sqlite:{cluster['eu-west'].directory}/data/globalstate.db")
 
     def test_pending_timers_fire_once(self):
-        for release in (each for each in RELEASES if each.is_at_least(Actions.since)):
+        for release in (each for each in OPENED if each.is_at_least(Actions.since)):
             with self.subTest(release), Postgres() as server, \
                     Released(PROGRAM, server, release.commit, start=False) as cluster:
                 cluster.set_time(Actions.due)
@@ -114,7 +118,7 @@ class ReleasedData(unittest.TestCase):
                 assert_replicated("farm/ada", {"seeds": 6}, *cluster)
 
     def test_conversion_to_postgres(self):
-        for release in RELEASES:
+        for release in OPENED:
             with self.subTest(release), Postgres() as server, \
                     Released(PROGRAM, server, release.commit, start=False, GS_ACK_INTERVAL="100") as cluster:
                 node, url = cluster["eu-west"], server.create("eu-west")
@@ -138,7 +142,7 @@ class ReleasedData(unittest.TestCase):
                 self.assertNotIn("the checkpoint was discarded", node.log())
 
     def test_a_split_migrates_the_stores(self):
-        for release in RELEASES:
+        for release in OPENED:
             with self.subTest(release), Postgres() as server, \
                     Released(PROGRAM, server, release.commit, start=False, GS_CLOSE_AFTER="0") as cluster:
                 successors = splitting.split(cluster, 2)
@@ -158,6 +162,8 @@ class ReleasedData(unittest.TestCase):
         with Postgres() as server:
             for version, stage, arguments in (("0.6.0", 1, become), ("0.6.0", 1, ("--unseal",)), ("0.5.0", 2, become),
                                               ("0.6.0", 3, ())):
+                if BY_VERSION[version] not in OPENED:
+                    continue
                 with self.subTest(version, stage=stage, arguments=arguments), \
                         Released(PROGRAM, server, BY_VERSION[version].commit, start=False) as cluster:
                     for node in cluster:
@@ -189,7 +195,7 @@ class ReleasedData(unittest.TestCase):
                 self.assertEqual(Path(node.directory, "data/notes.requests/1-1").read_bytes(), b"keys")
 
     def test_a_backup_needs_no_migration(self):
-        for release in RELEASES:
+        for release in OPENED:
             with Postgres() as server, Released(PROGRAM, server, release.commit, start=False) as cluster:
                 for node in cluster:
                     for options in ((), ("--check",)):
