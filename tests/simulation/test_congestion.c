@@ -1,5 +1,6 @@
 /* Which writes with a deadline a region rejects or delays (node/core/log/congestion.h), and which it must not. */
 #include "node/core/closing/lease.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/replica.h"
 #include "node/script/script.h"
 #include "tests/simulation/suspension_play.h"
@@ -169,6 +170,19 @@ static void test_an_idle_region_tries_its_slow_store_again(void **state) {
     assert_served(play(world, 1000, BUSY_MS));
 }
 
+/* The commits are much shorter than the period, so the region could keep its lease. */
+static void test_a_region_whose_commits_take_seconds_is_suspended(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t end_ms = world->now_ms + 3 * (uint64_t)PERIOD_MS;
+    world->nodes[LOCAL].slow_disk_ms = 3500;
+    while (!gs_suspension_holds(world->nodes[PEER].core, &world->nodes[LOCAL].keys.public_key)) {
+        assert_string_equal(world->failure, "");
+        assert_true(world->now_ms < end_ms);
+        (void)sim_play_send(world, PEER, SIM_PLAY_DEPOSIT, "a");
+        sim_suspensions_pass(world, 1000);
+    }
+}
+
 #define SCENE(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
 
 int main(void) {
@@ -180,6 +194,7 @@ int main(void) {
         SCENE(test_a_failure_of_the_last_peer_rejects_no_local_write),
         SCENE(test_a_thawed_region_writes_at_once),
         SCENE(test_an_idle_region_tries_its_slow_store_again),
+        SCENE(test_a_region_whose_commits_take_seconds_is_suspended),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

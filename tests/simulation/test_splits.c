@@ -144,12 +144,16 @@ static void test_a_retired_region_is_not_needed(void **state) {
     expect_inheritance(scenario, 1);
 }
 
-/* Writes keep the slow disk busy, so the closing stays in an open batch for a while. */
+/* The timer is overdue at the start. Writes keep the slow disk busy, so the closing stays in an open batch for a while.
+ */
 static void test_a_slow_commit_does_not_postpone_timers(void **state) {
     struct scenario *scenario = open_scenario(1);
     (void)state;
-    split_scenario(scenario, 2, 1);
+    split_scenario(scenario, 2, 0);
+    sim_run(scenario->world, 2 * (uint64_t)INHERIT_MS); /* a timer is tried again after as long as it is late */
     scenario->world->nodes[0].slow_disk_ms = 2000;
+    sim_node_start(scenario->world, &scenario->world->nodes[0]);
+    sim_split_suspend_takeover(scenario->world, true);
     const uint64_t end_ms = scenario->world->now_ms + INHERIT_MS;
     while (scenario->world->now_ms < end_ms) {
         assert_int_equal(call(scenario, 0, SIM_GAME_ADD, 0, 1), 0);
