@@ -194,8 +194,8 @@ void sim_node_cut(struct sim_world *world, struct sim_node *node, const struct g
     struct sim_disk kept = {0};
     struct gs_buffer ours = {0};
     struct gs_buffer others = {0};
-    struct gs_cut_series our_series = {0};
-    struct gs_cut_series other_series = {0};
+    const struct gs_cut_series *other_series = &walk.series[0];
+    const struct gs_cut_series *our_series = &walk.series[1];
     uint32_t after = node->disk.count;
     char region[32];
     snprintf(region, sizeof region, "region-%u", (unsigned)sim_region_of(world, node->index));
@@ -219,27 +219,25 @@ void sim_node_cut(struct sim_world *world, struct sim_node *node, const struct g
         after = i < after ? i : after;
         keep_decision(world, node, record);
         if (fate == GS_CUT_OURS) {
-            gs_cut_series_add(&our_series, &record->head.hash);
             gs_buffer_append(&ours, record->bytes, record->length);
         } else {
-            gs_cut_series_add(&other_series, &record->head.hash);
             gs_buffer_append(&others, record->bytes, record->length);
         }
     }
     gs_cut_close(&walk);
     struct gs_core_note note = {0};
     world->cuts++;
-    world->imported += our_series.count;
-    if (our_series.count > 0) {
-        gs_cut_note_name(cut, true, &our_series, note.name);
-        gs_cut_note_begin(our_series.count, &note.bytes);
+    world->imported += our_series->count;
+    if (our_series->count > 0) {
+        gs_cut_note_name(cut, true, our_series, note.name);
+        gs_cut_note_begin(our_series->count, &note.bytes);
         gs_buffer_append(&note.bytes, ours.bytes, ours.length);
         sim_disk_note(world, &node->disk, &note);
     }
-    if (other_series.count > 0) { /* nobody imports these, but the erasures among them still count */
+    if (other_series->count > 0) { /* nobody imports these, but the erasures among them still count */
         struct gs_core_note left = {0};
-        gs_cut_note_name(cut, false, &other_series, left.name);
-        gs_cut_note_begin(other_series.count, &left.bytes);
+        gs_cut_note_name(cut, false, other_series, left.name);
+        gs_cut_note_begin(other_series->count, &left.bytes);
         gs_buffer_append(&left.bytes, others.bytes, others.length);
         sim_disk_note(world, &node->disk, &left);
     }

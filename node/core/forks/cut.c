@@ -38,6 +38,14 @@ static bool is_ours(const struct gs_cut_walk *walk, const struct gs_batch_head *
     return gs_origin_equal(&own, &head->origin);
 }
 
+static void add_to_series(struct gs_cut_series *series, const gs_hash *batch) {
+    series->first = series->notes == 0 && series->count == 0 ? *batch : series->first;
+    for (unsigned i = 0; i < sizeof series->digest; i++) {
+        series->digest ^= (uint32_t)batch->bytes[i] << (8 * i);
+    }
+    series->count++;
+}
+
 int gs_cut_next(struct gs_cut_walk *walk, struct gs_slice bytes, enum gs_cut_fate *ret_fate) {
     struct gs_record record;
     struct gs_batch_head head;
@@ -52,6 +60,7 @@ int gs_cut_next(struct gs_cut_walk *walk, struct gs_slice bytes, enum gs_cut_fat
     walk->begun = true;
     walk->last = head;
     *ret_fate = is_ours(walk, &head) ? GS_CUT_OURS : GS_CUT_OTHERS;
+    add_to_series(&walk->series[*ret_fate == GS_CUT_OURS], &head.hash);
     if (gs_vector_find(&walk->gone, &head.origin) != NULL) {
         return 0;
     }
@@ -61,14 +70,6 @@ int gs_cut_next(struct gs_cut_walk *walk, struct gs_slice bytes, enum gs_cut_fat
 
 void gs_cut_close(struct gs_cut_walk *walk) {
     gs_vector_close(&walk->gone);
-}
-
-void gs_cut_series_add(struct gs_cut_series *series, const gs_hash *batch) {
-    series->first = series->notes == 0 && series->count == 0 ? *batch : series->first;
-    for (unsigned i = 0; i < sizeof series->digest; i++) {
-        series->digest ^= (uint32_t)batch->bytes[i] << (8 * i);
-    }
-    series->count++;
 }
 
 void gs_cut_note_name(const struct gs_cut *cut, bool ours, const struct gs_cut_series *series, char ret_name[81]) {

@@ -25,12 +25,22 @@ enum gs_cut_fate {
     GS_CUT_OTHERS, /* it is taken out; somebody else writes it again, or nobody */
 };
 
+/* The records that one cut saves in a series of notes. A restored peer can bring removed records back, so a later cut
+ * can begin with the same record. Its notes must replace only notes that have exactly the same records. */
+struct gs_cut_series {
+    gs_hash first;   /* of the first batch */
+    uint32_t digest; /* of all batches so far */
+    uint32_t notes;  /* that are complete */
+    uint32_t count;  /* of the records in the next note */
+};
+
 struct gs_cut_walk {
     struct gs_cut cut;
     gs_public_key key;                   /* of this node */
     char region[GS_REGION_NAME_MAX + 1]; /* of this node */
     struct gs_vector gone;               /* first event of each origin that is taken out, in `seq` */
     struct gs_batch_head last;           /* of the last record that was taken out, which it borrows */
+    struct gs_cut_series series[2];      /* of GS_CUT_OTHERS, and of GS_CUT_OURS */
     bool begun;                          /* a record was taken out: the log changes from here on */
 };
 
@@ -43,16 +53,6 @@ void gs_cut_close(struct gs_cut_walk *walk);
  * what must be durable before the cut. Returns 0, GS_ENOMEM, or what is wrong with the record. */
 int gs_cut_decision(struct gs_slice record, char ret_name[81], struct gs_buffer *note, bool *ret_found);
 
-/* The records that one cut saves in a series of notes. A restored peer can bring removed records back, so a later cut
- * can begin with the same record. Its notes must replace only notes that have exactly the same records. */
-struct gs_cut_series {
-    gs_hash first;   /* of the first batch */
-    uint32_t digest; /* of all batches so far */
-    uint32_t notes;  /* that are complete */
-    uint32_t count;  /* of the records in the next note */
-};
-
-void gs_cut_series_add(struct gs_cut_series *series, const gs_hash *batch);
 /* The series' next note, whose form is [1, [record, …]]. */
 void gs_cut_note_name(const struct gs_cut *cut, bool ours, const struct gs_cut_series *series, char ret_name[81]);
 void gs_cut_note_begin(uint32_t count, struct gs_buffer *out);

@@ -15,11 +15,6 @@
 /* Well below GS_NOTES_BYTES_MAX, with the largest record behind it. */
 enum { NOTE_BYTES_FULL = 8 * 1024 * 1024 };
 
-struct pile {
-    struct gs_buffer records;
-    struct gs_cut_series series;
-};
-
 struct cutting {
     struct gs_cut_walk walk;
     const struct gs_note_place *notes;
@@ -28,7 +23,7 @@ struct cutting {
     bool reaches;                        /* the first that goes follows the point */
     struct gs_buffer kept;
     uint32_t kept_count;
-    struct pile piles[2]; /* others', ours */
+    struct gs_buffer piles[2]; /* the records of the next note of each series */
     struct gs_cut_report *report;
     char *aside;           /* receives the name of a truncated log that is set aside; NULL: such a log is an error */
     bool distrusts_states; /* the checkpoint is discarded in any case */
@@ -40,36 +35,36 @@ struct cutting {
 };
 
 static int write_note(struct cutting *cutting, bool ours) {
-    struct pile *pile = &cutting->piles[ours];
+    struct gs_cut_series *series = &cutting->walk.series[ours];
+    struct gs_buffer *pile = &cutting->piles[ours];
     struct gs_buffer note = {0};
     char name[81];
-    if (pile->series.count == 0) {
+    if (series->count == 0) {
         return 0;
     }
-    gs_cut_note_name(&cutting->walk.cut, ours, &pile->series, name);
-    gs_cut_note_begin(pile->series.count, &note);
-    gs_buffer_append(&note, pile->records.bytes, pile->records.length);
+    gs_cut_note_name(&cutting->walk.cut, ours, series, name);
+    gs_cut_note_begin(series->count, &note);
+    gs_buffer_append(&note, pile->bytes, pile->length);
     int error = note.failed;
     if (error == 0 && cutting->config != NULL) {
         error = gs_saved_records_endorse(&note, cutting->config->trust, &cutting->config->keys);
     }
     error = error != 0 ? error : gs_note_place_put(cutting->notes, name, gs_slice_make(note.bytes, note.length));
     gs_buffer_close(&note);
-    pile->records.length = 0;
-    pile->series.count = 0;
-    pile->series.notes++;
+    pile->length = 0;
+    series->count = 0;
+    series->notes++;
     return error;
 }
 
 static int put_away(struct cutting *cutting, bool ours, struct gs_slice bytes) {
-    struct pile *pile = &cutting->piles[ours];
-    gs_cut_series_add(&pile->series, &cutting->walk.last.hash);
-    gs_buffer_append(&pile->records, bytes.bytes, bytes.length);
+    struct gs_buffer *pile = &cutting->piles[ours];
+    gs_buffer_append(pile, bytes.bytes, bytes.length);
     *(ours ? &cutting->report->ours : &cutting->report->others) += 1;
-    if (pile->records.failed != 0) {
-        return pile->records.failed;
+    if (pile->failed != 0) {
+        return pile->failed;
     }
-    return pile->records.length >= NOTE_BYTES_FULL ? write_note(cutting, ours) : 0;
+    return pile->length >= NOTE_BYTES_FULL ? write_note(cutting, ours) : 0;
 }
 
 static bool follows_point(const struct gs_cut_walk *walk) {
@@ -127,8 +122,8 @@ static void close_cutting(struct cutting *cutting) {
     gs_cut_close(&cutting->walk);
     gs_buffer_close(&cutting->kept);
     gs_buffer_close(&cutting->revocations);
-    gs_buffer_close(&cutting->piles[0].records);
-    gs_buffer_close(&cutting->piles[1].records);
+    gs_buffer_close(&cutting->piles[0]);
+    gs_buffer_close(&cutting->piles[1]);
 }
 
 /* On success, the caller ends with end_reading. */
