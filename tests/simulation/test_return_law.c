@@ -596,6 +596,7 @@ static void test_histories_that_have_failed(void **state) {
         run_pair(7500006, OFFERED, false);      /* a merged reuse removed no visible value, and left the old data */
         run_pair(605477000058, OFFERED, false); /* a write met an expiry time other than the latest */
         run_pair(7000011, OFFERED, false);      /* a reuse removed only the loser of a conflict */
+        run_pair(15500010, OFFERED, false);     /* the saved tombstone of a removed reuse deleted its merged copy */
     }
     assert_int_equal(totals.failures, failures);
 }

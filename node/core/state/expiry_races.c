@@ -316,9 +316,12 @@ static int add_late(struct gs_core *core, struct gs_tombstone *tombstone, const 
     return tombstone->late != NULL ? gs_aggregate_apply(tombstone->late, delta) : GS_ENOMEM;
 }
 
-/* Like is_late, for a write of this region with the causal past `past`. */
-static bool is_merged_late(const struct gs_tombstone *tombstone, const struct gs_vector *past) {
-    bool late = tombstone->end_count > 0 && tombstone->end_count <= GS_TOMBSTONE_ENDS_MAX &&
+/* Like is_late, for a write of this region with the causal past `past`. A saved tombstone can name a deletion that a
+ * return has removed from the log, and no write is late for that. */
+static bool is_merged_late(const struct gs_core *core, const struct gs_tombstone *tombstone,
+                           const struct gs_vector *past) {
+    bool late = tombstone != NULL && tombstone->end_count > 0 && tombstone->end_count <= GS_TOMBSTONE_ENDS_MAX &&
+                gs_vector_seq(&core->origins.applied, &tombstone->ends[0].origin) >= tombstone->ends[0].seq &&
                 (tombstone->replaced != 0 || gs_vector_seq(past, &tombstone->own_set.origin) >= tombstone->own_set.seq);
     for (uint32_t i = 0; late && i < tombstone->end_count; i++) {
         late = gs_vector_seq(past, &tombstone->ends[i].origin) < tombstone->ends[i].seq;
@@ -329,13 +332,12 @@ static bool is_merged_late(const struct gs_tombstone *tombstone, const struct gs
 int gs_expiry_recall_merged(struct gs_core *core, const struct gs_vector *past, const struct gs_event_change *change) {
     const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
     struct gs_tombstone *tombstone = cell != NULL ? gs_tombstone_find(core, cell) : NULL;
-    return tombstone != NULL && is_merged_late(tombstone, past) ? add_late(core, tombstone, &change->delta) : 0;
+    return is_merged_late(core, tombstone, past) ? add_late(core, tombstone, &change->delta) : 0;
 }
 
 bool gs_expiry_is_replaced_since(const struct gs_core *core, const struct gs_cell *cell, const struct gs_vector *past) {
     const struct gs_tombstone *tombstone = gs_tombstone_find(core, cell);
-    return tombstone != NULL && is_merged_late(tombstone, past) && tombstone->replaced != 0 &&
-           gs_vector_seq(&core->origins.applied, &tombstone->ends[0].origin) >= tombstone->ends[0].seq;
+    return is_merged_late(core, tombstone, past) && tombstone->replaced != 0;
 }
 
 bool gs_expiry_has_late_writes(const struct gs_core *core) {
