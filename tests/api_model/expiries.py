@@ -61,6 +61,13 @@ def choose_for_successor(session: Session, key: str, removals: list[Entry]) -> N
         world.add(deletion)
 
 
+def possible_pasts(world: World, key: str, expiry: Event) -> list[frozenset[Event]]:
+    """If a reused id has expired again before the regions met, and a region had announced that by then, the late writes
+    end with this expiry, and are part of its final state. Otherwise they are removed before it."""
+    last = [event for event in world.history(key, expiry.saw) if event.changes[key]][-1:]
+    return [expiry.saw, *(expiry.saw - {meeting} - meeting.withdraws for meeting in last if meeting.withdraws)]
+
+
 def expired(session: Session, step: Step) -> None:
     """Waits for the events of an expiry. Separated regions announce it, and only linked regions or a home delete."""
     key, region, world = step["on"], step["in"], session.world
@@ -72,8 +79,11 @@ def expired(session: Session, step: Step) -> None:
 
     def written() -> dict[str, int]:
         items = session.pages("history", region, f"/events/{session.name(key)}?limit=1000", "events")
-        return {item["eventType"]: item["version"] for item in items
-                if item["eventType"].startswith("gs.expir") and seconds(item["timestamp"]) >= since}
+        found = {item["eventType"]: item["version"] for item in items
+                 if item["eventType"].startswith("gs.expir") and seconds(item["timestamp"]) >= since}
+        # An earlier deletion has removed the late writes of a predecessor.
+        return {name: version for name, version in found.items()
+                if not world.is_linked or name != "gs.expiry.deleted" or version > found.get(stages[0], 0)}
 
     stages = ("gs.expired",) if schema.has_homes else STAGES[schema.confirms_expiry]
     wanted = set(stages if world.is_linked else stages[:1])
@@ -83,5 +93,7 @@ def expired(session: Session, step: Step) -> None:
         expect("expiry: events", sorted(written()), sorted(wanted), f"{key} in {region}")
     if world.is_linked:
         answer = session.get(region, f"/state/{session.name(key)}?atVersion={written()['gs.expired']}")
-        final = schema.shown(world.state_of(key, expiry.saw).document or {})
-        expect("expiry: final state", answer.json.get("expired"), {"state": final, "final": True}, key)
+        finals = [{"state": schema.shown(world.state_of(key, saw).document or {}), "final": True}
+                  for saw in possible_pasts(world, key, expiry)]
+        if answer.json.get("expired") not in finals:
+            expect("expiry: final state", answer.json.get("expired"), finals[0], key)
