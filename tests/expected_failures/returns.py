@@ -92,8 +92,9 @@ def snapshot_hides_merged_violation(programs: Programs) -> None:
 
 
 @expected_failure(
-    "In a few of 1,000 random histories with many short expiry times, the expiring aggregate has other fields after a "
-    "return than after a partition. The cause is not known.",
+    "An isolated region removes an aggregate's last field and creates it anew, while another region reuses the id. "
+    "After a partition, the isolated region deletes its aggregate. After a return, the tombstones take it for a "
+    "successor, so the two merge.",
     wrong=["the runs differ"], runs_programs=True)
 def return_differs_after_short_expiries(programs: Programs) -> None:
     output = programs.run("tests/simulation/test_return_law", "--first", "1386", "--seeds", "1", "--options", "shipped")
