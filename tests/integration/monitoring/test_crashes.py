@@ -403,6 +403,7 @@ class Regions(unittest.TestCase):
         cluster.network.isolate(EU)
         node.start()
         node.write("item/secret-id", increment("/n", 1))
+        time.sleep(0.01)  # Only the later of two concurrent events is checked again, and they could share a timestamp.
         succeed(peer.call("PATCH", "/state/item/secret-id", write))
         put_schema(peer, "item", {})
         cluster.network.heal()
