@@ -320,7 +320,7 @@ static int add_late(struct gs_core *core, struct gs_tombstone *tombstone, const 
  * return has removed from the log, and no write is late for that. */
 static bool is_merged_late(const struct gs_core *core, const struct gs_tombstone *tombstone,
                            const struct gs_vector *past) {
-    bool late = tombstone != NULL && tombstone->end_count > 0 && tombstone->end_count <= GS_TOMBSTONE_ENDS_MAX &&
+    bool late = tombstone->end_count > 0 && tombstone->end_count <= GS_TOMBSTONE_ENDS_MAX &&
                 gs_vector_seq(&core->origins.applied, &tombstone->ends[0].origin) >= tombstone->ends[0].seq &&
                 (tombstone->replaced != 0 || gs_vector_seq(past, &tombstone->own_set.origin) >= tombstone->own_set.seq);
     for (uint32_t i = 0; late && i < tombstone->end_count; i++) {
@@ -332,12 +332,12 @@ static bool is_merged_late(const struct gs_core *core, const struct gs_tombstone
 int gs_expiry_recall_merged(struct gs_core *core, const struct gs_vector *past, const struct gs_event_change *change) {
     const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
     struct gs_tombstone *tombstone = cell != NULL ? gs_tombstone_find(core, cell) : NULL;
-    return is_merged_late(core, tombstone, past) ? add_late(core, tombstone, &change->delta) : 0;
+    return tombstone != NULL && is_merged_late(core, tombstone, past) ? add_late(core, tombstone, &change->delta) : 0;
 }
 
 bool gs_expiry_is_replaced_since(const struct gs_core *core, const struct gs_cell *cell, const struct gs_vector *past) {
     const struct gs_tombstone *tombstone = gs_tombstone_find(core, cell);
-    return is_merged_late(core, tombstone, past) && tombstone->replaced != 0;
+    return tombstone != NULL && is_merged_late(core, tombstone, past) && tombstone->replaced != 0;
 }
 
 bool gs_expiry_has_late_writes(const struct gs_core *core) {
