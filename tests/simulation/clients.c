@@ -539,6 +539,9 @@ static void repeat_elsewhere(struct sim_world *world, struct sim_call *call) {
             sim_fail(world, "retry: node %u does not recognise call %u item %u", node->index, call->number, i);
         }
     }
+    for (uint32_t i = 0; i < update.send_count; i++) { /* any step can begin a periodic comparison */
+        sim_send(world, node, &update.sends[i]);
+    }
     gs_update_clear(&update);
     gs_command_free(command);
 }
