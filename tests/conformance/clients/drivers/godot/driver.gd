@@ -68,7 +68,9 @@ func _perform(command: Dictionary, options: Dictionary, members: Dictionary) -> 
 		"increment":
 			var op: Dictionary = {"op": "increment", "path": "/n", "by": number}
 			op.merge({"once": command["once"]} if command.has("once") else {})
-			options["headers"] = {"Home": "borrow"} if command.get("borrow") else {}
+			for choice: String in ["borrow", "claim"]:
+				if command.get(choice):
+					options["headers"] = {"Home": choice}
 			result = await _client.patch_state(type, aggregate, [op], options)
 		"set":
 			result = await _client.patch_state(type, aggregate, [{"op": "set", "path": "/n", "value": number}])
