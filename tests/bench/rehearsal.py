@@ -26,7 +26,7 @@ from support.postgres import is_open
 from support.realistic import ITEMS
 
 # Bytes of disk for a player and for a purchase, in one store.
-SQLITE_BYTES, POSTGRES_BYTES = (31_000, 400), (24_000, 1300)
+SQLITE_BYTES, POSTGRES_BYTES = (8_000, 300), (24_000, 1300)
 FIXED_BYTES, WAL_BYTES_MAX = 200e6, 1.2e9
 IDLE_CORES = 0.15
 
