@@ -1,8 +1,8 @@
 """A small write with an Idempotency-Key takes a bounded number of bytes in all files of a SQLite region.
 
 Concurrent writes share a log record, with its header, signature and index entries. How many share one depends on
-timing, so the budget has one part for each write and one for each record. The first includes the unused space in SQLite's
-pages, which varies by about 20 bytes per write with the sizes of the records.
+timing, so the budget has one part for each write and one for each record. The first includes the unused space in
+SQLite's pages, which varies by about 20 bytes per write with the sizes of the records.
 
 usage: test_disk_per_write.py GLOBALSTATE"""
 import contextlib
