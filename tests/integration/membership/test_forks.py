@@ -92,6 +92,8 @@ class Forks(unittest.TestCase):
         wait_for(lambda: [self.shown(node.region) for node in self.cluster], done, SECONDS)
         self.cluster.wait_converged(SECONDS)
         for node in self.cluster:
+            wait_for("a node that has just started looks up its branch", lambda: all(
+                fork["state"] != "following" for fork in node.call("GET", "/forks").json["items"]), SECONDS)
             forks = node.call("GET", "/forks").json
             self.assertEqual([fork["state"] for fork in forks["items"]], ["decided"], forks)
             self.assertEqual(forks["imports"]["waiting"], 0, forks)
