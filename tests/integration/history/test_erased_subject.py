@@ -2,7 +2,7 @@
 
 usage: test_erased_subject.py GLOBALSTATE
 """
-import contextlib, hashlib, itertools, json, re, sqlite3, sys, unittest
+import contextlib, hashlib, itertools, json, re, sqlite3, sys, time, unittest
 from urllib.parse import quote
 
 from support.builders import op
@@ -126,6 +126,7 @@ class Regions(unittest.TestCase):
             event = {"aggregateType": "room", "aggregateId": "a", "eventType": "said",
                      "data": {"by": "text of " + writer}}
             succeed(self.eu.call("POST", "/events", event, bearer=token(writer)))
+        time.sleep(0.01)  # An erasure covers earlier events, and another region's could share its millisecond.
         succeed(erase(self.us, "moderator", {"hideActor": True}))
         self.network.heal()
         self.cluster.wait_converged()
