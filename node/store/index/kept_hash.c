@@ -116,3 +116,21 @@ void gs_kept_row_hash(const char *personal, const uint64_t *numbers, size_t coun
     }
     gs_hash16(personal, head, 8 * count, bytes.bytes, bytes.length, ret_hash);
 }
+
+void gs_base_row_hash(uint64_t position, struct gs_slice body, uint8_t ret_hash[GS_LOG_CHECKSUM_SIZE]) {
+    gs_kept_row_hash("gs-log-base-v1", &position, 1, body, ret_hash);
+}
+
+int gs_base_row_load(uint64_t position, struct gs_slice hash, struct gs_slice body, struct gs_base *ret_base) {
+    uint8_t expected[GS_LOG_CHECKSUM_SIZE];
+    struct gs_base base = {0};
+    gs_base_row_hash(position, body, expected);
+    const bool matches = body.length > 0 && gs_slice_compare(hash, gs_slice_make(expected, sizeof expected)) == 0;
+    int error = matches ? gs_base_read(body, &base) : GS_ECORRUPT;
+    error = error == 0 && (base.position != position || position == 0) ? GS_ECORRUPT : error;
+    gs_base_close(error == 0 ? ret_base : &base);
+    if (error == 0) {
+        *ret_base = base;
+    }
+    return error;
+}

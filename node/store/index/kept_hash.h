@@ -5,6 +5,7 @@
 
 #include "node/model/keep.h"
 #include "node/store/history.h"
+#include "node/store/log/base.h"
 #include "node/store/log/row.h"
 
 /* Type and id of at most GS_ID_BYTES_MAX bytes each. */
@@ -26,5 +27,9 @@ void gs_kept_marks_read(struct gs_slice bytes, struct gs_keep_state *state);
 /* At most three numbers, and bytes. */
 void gs_kept_row_hash(const char *personal, const uint64_t *numbers, size_t count, struct gs_slice bytes,
                       uint8_t ret_hash[GS_LOG_CHECKSUM_SIZE]);
+
+void gs_base_row_hash(uint64_t position, struct gs_slice body, uint8_t ret_hash[GS_LOG_CHECKSUM_SIZE]);
+/* Replaces `*ret_base` with a row of log_base. Returns 0, GS_ECORRUPT, GS_EVERSION or GS_ENOMEM. */
+int gs_base_row_load(uint64_t position, struct gs_slice hash, struct gs_slice body, struct gs_base *ret_base);
 
 #endif

@@ -7,36 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void hash_base(uint64_t position, struct gs_slice bytes, uint8_t ret_hash[GS_LOG_CHECKSUM_SIZE]) {
-    gs_kept_row_hash("gs-log-base-v1", &position, 1, bytes, ret_hash);
-}
-
-static int load_row(const PGresult *result, struct gs_base *ret_base) {
-    uint8_t hash[GS_LOG_CHECKSUM_SIZE];
-    uint64_t position = gs_pg_number(result, 0, 0);
-    struct gs_slice body = gs_slice_make(PQgetvalue(result, 0, 2), (size_t)PQgetlength(result, 0, 2));
-    struct gs_base base = {0};
-    hash_base(position, body, hash);
-    bool matches = PQgetlength(result, 0, 1) == sizeof hash && memcmp(hash, PQgetvalue(result, 0, 1), sizeof hash) == 0;
-    int error = matches ? gs_base_read(body, &base) : GS_ECORRUPT;
-    if (error == 0 && (base.position != position || position == 0)) {
-        error = GS_ECORRUPT;
-    }
-    if (error == 0) {
-        gs_base_close(ret_base);
-        *ret_base = base;
-    } else {
-        gs_base_close(&base);
-    }
-    return error;
-}
-
 int gs_pg_read_base(struct gs_pg_link *link, struct gs_base *ret_base) {
     const struct gs_pg_parameters none = {.count = 0};
     PGresult *result = NULL;
     int error = gs_pg_link_run(link, "base", &none, &result);
     if (error == 0 && PQntuples(result) > 0) {
-        error = load_row(result, ret_base);
+        error = gs_base_row_load(gs_pg_number(result, 0, 0), gs_pg_bytes(result, 0, 1), gs_pg_bytes(result, 0, 2),
+                                 ret_base);
     }
     PQclear(result);
     return error;
@@ -49,7 +26,7 @@ int gs_pg_write_base(struct gs_pg_link *link, const struct gs_base *base) {
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     int error = gs_base_write(base, &bytes);
     if (error == 0) {
-        hash_base(base->position, gs_slice_make(bytes.bytes, bytes.length), hash);
+        gs_base_row_hash(base->position, gs_slice_make(bytes.bytes, bytes.length), hash);
         gs_pg_add_number(&parameters, base->position);
         gs_pg_add_bytes(&parameters, hash, sizeof hash);
         gs_pg_add_bytes(&parameters, bytes.bytes, bytes.length);

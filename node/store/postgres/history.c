@@ -374,10 +374,6 @@ static int visit_kept(struct gs_history_reader *base, const struct gs_log_span *
     return gs_pg_read_kept(reader_of(base)->link, span, visitor, problem);
 }
 
-static struct gs_slice bytes_at(const PGresult *rows, int row, int column) {
-    return gs_slice_make(PQgetvalue(rows, row, column), (size_t)PQgetlength(rows, row, column));
-}
-
 /* A cursor leaves the connection free for the visitor. In a store of release 0.1, `marks` names the outer NULL. */
 int gs_postgres_visit_derived(struct gs_history_reader *base, const struct gs_derived_visitor *visitor) {
     struct gs_pg_link *link = reader_of(base)->link;
@@ -393,15 +389,15 @@ int gs_postgres_visit_derived(struct gs_history_reader *base, const struct gs_de
         error = error != 0 ? error : run(reader_of(base), "", &(struct gs_pg_parameters){.count = 0}, &rows);
         count = PQntuples(rows);
         for (int i = 0; error == 0 && i < count; i++) {
-            struct gs_keep_state row = {.type = bytes_at(rows, i, 0),
-                                        .id = bytes_at(rows, i, 1),
+            struct gs_keep_state row = {.type = gs_pg_bytes(rows, i, 0),
+                                        .id = gs_pg_bytes(rows, i, 1),
                                         .version = gs_pg_number(rows, i, 2),
                                         .position = gs_pg_number(rows, i, 4),
                                         .updated = gs_pg_number(rows, i, 5)};
             if (PQgetlength(rows, i, 6) == sizeof row.hash) {
                 memcpy(row.hash, PQgetvalue(rows, i, 6), sizeof row.hash);
             }
-            error = visitor->visit(visitor->context, &row, bytes_at(rows, i, 3));
+            error = visitor->visit(visitor->context, &row, gs_pg_bytes(rows, i, 3));
         }
         PQclear(rows);
     }

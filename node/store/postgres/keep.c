@@ -206,19 +206,15 @@ struct visit {
     struct gs_buffer room;   /* for an expanded checkpoint or rewind point */
 };
 
-static struct gs_slice value_of(const PGresult *row, int column) {
-    return gs_slice_make(PQgetvalue(row, 0, column), (size_t)PQgetlength(row, 0, column));
-}
-
 static bool hash_matches(const PGresult *row, int column, const uint8_t hash[GS_LOG_CHECKSUM_SIZE]) {
-    struct gs_slice stored = value_of(row, column);
+    struct gs_slice stored = gs_pg_bytes(row, 0, column);
     return stored.length == GS_LOG_CHECKSUM_SIZE && memcmp(stored.bytes, hash, GS_LOG_CHECKSUM_SIZE) == 0;
 }
 
 static int visit_checkpoint(void *context, const PGresult *row) {
     struct visit *visit = context;
     const uint64_t numbers[] = {gs_pg_number(row, 0, 0), gs_pg_number(row, 0, 1)};
-    struct gs_slice core = value_of(row, 3);
+    struct gs_slice core = gs_pg_bytes(row, 0, 3);
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     if (gs_value_expand(&core, COMPRESSED_MAX, &visit->room) == GS_ENOMEM) { /* a damaged frame fails the hash */
         return GS_ENOMEM;
@@ -234,7 +230,7 @@ static int visit_entries(void *context, const PGresult *row) {
     struct visit *visit = context;
     const uint64_t numbers[] = {gs_pg_number(row, 0, 0), gs_pg_number(row, 0, 1), gs_pg_number(row, 0, 2)};
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
-    struct gs_slice entries = value_of(row, 4);
+    struct gs_slice entries = gs_pg_bytes(row, 0, 4);
     if (gs_value_expand(&entries, COMPRESSED_MAX, &visit->room) == GS_ENOMEM) {
         return GS_ENOMEM;
     }
@@ -252,7 +248,7 @@ static int visit_entries(void *context, const PGresult *row) {
 }
 
 int gs_pg_kept_state(const PGresult *row, struct gs_slice type, struct gs_slice id, struct gs_kept_state *ret_state) {
-    struct gs_slice bytes = value_of(row, 4);
+    struct gs_slice bytes = gs_pg_bytes(row, 0, 4);
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     if (type.length > GS_ID_BYTES_MAX || id.length > GS_ID_BYTES_MAX) {
         return GS_ECORRUPT;
@@ -262,8 +258,9 @@ int gs_pg_kept_state(const PGresult *row, struct gs_slice type, struct gs_slice 
     ret_state->updated = gs_pg_number(row, 0, 2);
     ret_state->state.length = 0;
     gs_buffer_append(&ret_state->state, bytes.bytes, bytes.length);
-    int error = gs_is_patch(bytes) ? gs_state_row_read(value_of(row, PQfnumber(row, "body")), bytes, &ret_state->state)
-                                   : ret_state->state.failed;
+    int error = gs_is_patch(bytes)
+                    ? gs_state_row_read(gs_pg_bytes(row, 0, PQfnumber(row, "body")), bytes, &ret_state->state)
+                    : ret_state->state.failed;
     if (error != 0) {
         return error;
     }
@@ -274,7 +271,7 @@ int gs_pg_kept_state(const PGresult *row, struct gs_slice type, struct gs_slice 
     if (!gs_pieces_is_list(bytes)) {
         return 0;
     }
-    struct gs_slice joined = value_of(row, PQnfields(row) - 1);
+    struct gs_slice joined = gs_pg_bytes(row, 0, PQnfields(row) - 1);
     ret_state->state.length = 0;
     gs_buffer_append(&ret_state->state, joined.bytes, joined.length);
     return gs_pieces_make(bytes, joined) ? ret_state->state.failed : GS_ECORRUPT;
@@ -282,7 +279,7 @@ int gs_pg_kept_state(const PGresult *row, struct gs_slice type, struct gs_slice 
 
 static int visit_state(void *context, const PGresult *row) {
     const struct visit *visit = context;
-    struct gs_keep_state state = {.type = value_of(row, 5), .id = value_of(row, 6)};
+    struct gs_keep_state state = {.type = gs_pg_bytes(row, 0, 5), .id = gs_pg_bytes(row, 0, 6)};
     struct gs_kept_state kept = {0};
     int error = gs_pg_kept_state(row, state.type, state.id, &kept);
     if (error == 0) {
@@ -291,7 +288,7 @@ static int visit_state(void *context, const PGresult *row) {
         state.updated = kept.updated;
         state.state = kept.state;
         memcpy(state.hash, PQgetvalue(row, 0, 3), sizeof state.hash); /* it matches */
-        gs_kept_marks_read(value_of(row, 7), &state);
+        gs_kept_marks_read(gs_pg_bytes(row, 0, 7), &state);
         error = visit->visitor->state(visit->visitor->context, &state);
     }
     if (error == GS_ECORRUPT) {
@@ -306,16 +303,16 @@ static int visit_state(void *context, const PGresult *row) {
 static int visit_marks(void *context, const PGresult *row) {
     struct visit *visit = context;
     const struct gs_kept_visitor *visitor = visit->visitor;
-    if (!PQgetisnull(row, 0, 4) || value_of(row, 3).length != GS_KEEP_HASH_SIZE) {
+    if (!PQgetisnull(row, 0, 4) || gs_pg_bytes(row, 0, 3).length != GS_KEEP_HASH_SIZE) {
         return visit_state(visit, row);
     }
-    struct gs_keep_state state = {.type = value_of(row, 5),
-                                  .id = value_of(row, 6),
+    struct gs_keep_state state = {.type = gs_pg_bytes(row, 0, 5),
+                                  .id = gs_pg_bytes(row, 0, 6),
                                   .version = gs_pg_number(row, 0, 0),
                                   .position = gs_pg_number(row, 0, 1),
                                   .updated = gs_pg_number(row, 0, 2)};
     memcpy(state.hash, PQgetvalue(row, 0, 3), sizeof state.hash);
-    gs_kept_marks_read(value_of(row, 7), &state);
+    gs_kept_marks_read(gs_pg_bytes(row, 0, 7), &state);
     if (state.marks.known && !visitor->wants_bytes(visitor->context, state.type, state.id)) {
         return visitor->state(visitor->context, &state);
     }
@@ -446,8 +443,8 @@ struct census {
 
 static int add_to_census(void *context, const PGresult *row) {
     struct census *census = context;
-    if (!gs_is_foreign(census->scope, value_of(row, 0), value_of(row, 1))) {
-        census->sum += gs_census_term(value_of(row, 0), value_of(row, 1), gs_pg_number(row, 0, 2));
+    if (!gs_is_foreign(census->scope, gs_pg_bytes(row, 0, 0), gs_pg_bytes(row, 0, 1))) {
+        census->sum += gs_census_term(gs_pg_bytes(row, 0, 0), gs_pg_bytes(row, 0, 1), gs_pg_number(row, 0, 2));
     }
     census->position = gs_pg_number(row, 0, 3);
     return 0;

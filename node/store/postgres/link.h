@@ -7,6 +7,7 @@
 #define GS_NODE_STORE_POSTGRES_LINK_H
 
 #include <globalstate/error.h>
+#include <globalstate/memory.h>
 
 #include <libpq-fe.h>
 #include <stdatomic.h>
@@ -122,5 +123,9 @@ int gs_pg_link_lose(struct gs_pg_link *link, const char *reason);
 /* A binary int8 and int4 of a row. */
 uint64_t gs_pg_number(const PGresult *result, int row, int column);
 uint32_t gs_pg_number4(const PGresult *result, int row, int column);
+/* The bytes of a value, which `result` owns. */
+static inline struct gs_slice gs_pg_bytes(const PGresult *result, int row, int column) {
+    return gs_slice_make(PQgetvalue(result, row, column), (size_t)PQgetlength(result, row, column));
+}
 
 #endif

@@ -25,10 +25,6 @@ int gs_pg_send_notes(struct gs_postgres *postgres, const struct gs_note_list *no
     return error;
 }
 
-static struct gs_slice column(const PGresult *result, int index) {
-    return gs_slice_make(PQgetvalue(result, 0, index), (size_t)PQgetlength(result, 0, index));
-}
-
 static int read_note(struct gs_store *store, const char *from, const char *before, struct gs_note_row *row) {
     struct gs_postgres *postgres = gs_postgres_of(store);
     struct gs_pg_parameters parameters = {.count = 0};
@@ -40,8 +36,9 @@ static int read_note(struct gs_store *store, const char *from, const char *befor
     if (error != 0) {
         return gs_pg_trouble(postgres, error);
     }
-    error = PQntuples(result) == 0 ? GS_ENOTFOUND
-                                   : gs_note_row_set(row, column(result, 0), column(result, 1), column(result, 2));
+    error = PQntuples(result) == 0
+                ? GS_ENOTFOUND
+                : gs_note_row_set(row, gs_pg_bytes(result, 0, 0), gs_pg_bytes(result, 0, 1), gs_pg_bytes(result, 0, 2));
     PQclear(result);
     return error;
 }

@@ -167,10 +167,6 @@ static int collect_names(const struct gs_pg_projector *projector, const struct r
     return error != 0 ? error : types->failed != 0 ? types->failed : ids->failed;
 }
 
-static struct gs_slice value_of(const PGresult *result, int row, int column) {
-    return gs_slice_make(PQgetvalue(result, row, column), (size_t)PQgetlength(result, row, column));
-}
-
 /* One query for all aggregates of the slice that are there already. */
 static int know_aggregates(struct gs_pg_slice *slice, const struct rows *rows) {
     struct gs_buffer types = {0};
@@ -188,8 +184,8 @@ static int know_aggregates(struct gs_pg_slice *slice, const struct rows *rows) {
         error = gs_pg_link_run(&slice->projector->link, "know", &parameters, &found);
     }
     for (int i = 0; error == 0 && found != NULL && i < PQntuples(found); i++) {
-        error = gs_pg_know_aggregate(slice->projector, value_of(found, i, 0), value_of(found, i, 1),
-                                     gs_pg_number(found, i, 2), gs_pg_number(found, i, 3), value_of(found, i, 4));
+        error = gs_pg_know_aggregate(slice->projector, gs_pg_bytes(found, i, 0), gs_pg_bytes(found, i, 1),
+                                     gs_pg_number(found, i, 2), gs_pg_number(found, i, 3), gs_pg_bytes(found, i, 4));
     }
     PQclear(found);
     gs_buffer_close(&types);

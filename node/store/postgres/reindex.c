@@ -24,10 +24,6 @@ struct seeding {
     struct gs_buffer encoded; /* of `vector` */
 };
 
-static struct gs_slice value_of(const PGresult *rows, int row, int column) {
-    return gs_slice_make(PQgetvalue(rows, row, column), (size_t)PQgetlength(rows, row, column));
-}
-
 /* Omits the origins that have no events left. */
 static struct gs_slice encode_vector(struct seeding *seeding) {
     struct gs_version_vector *vector = &seeding->vector;
@@ -55,8 +51,8 @@ static int flush_slice(struct seeding *seeding) {
 static int on_state(void *context, const PGresult *row) {
     struct seeding *seeding = context;
     struct gs_pg_projector *projector = seeding->slice.projector;
-    const struct gs_slice type = value_of(row, 0, 5);
-    const struct gs_slice id = value_of(row, 0, 6);
+    const struct gs_slice type = gs_pg_bytes(row, 0, 5);
+    const struct gs_slice id = gs_pg_bytes(row, 0, 6);
     const uint64_t floor = gs_base_floor(&projector->base, type);
     struct gs_kept_state kept = {0};
     if (floor == 0) {
@@ -95,7 +91,7 @@ static int add_oldest_states(struct seeding *seeding) {
 static int subtract(struct seeding *seeding, const PGresult *rows, int *row) {
     const uint64_t number = gs_pg_number(rows, *row, 0);
     uint64_t version = gs_pg_number(rows, *row, 1);
-    struct gs_slice stored = value_of(rows, *row, 2);
+    struct gs_slice stored = gs_pg_bytes(rows, *row, 2);
     const int error = gs_version_vector_read(&stored, &seeding->vector);
     for (; *row < PQntuples(rows) && gs_pg_number(rows, *row, 0) == number; ++*row) {
         const uint64_t origin = gs_pg_number(rows, *row, 3);

@@ -79,10 +79,6 @@ static int run(struct gs_shared *base, const struct statement *statement, PGresu
     return error;
 }
 
-static struct gs_slice value_of(const PGresult *result, int row, int column) {
-    return gs_slice_make(PQgetvalue(result, row, column), (size_t)PQgetlength(result, row, column));
-}
-
 static int has_tables(struct gs_shared *shared, bool *ret_has_tables, struct gs_problem *problem) {
     static const struct statement exists = {.sql = "SELECT WHERE to_regclass('global_state.shared_state') IS NOT NULL"};
     PGresult *result = NULL;
@@ -300,7 +296,7 @@ static int look_note(void *shared, const char *from, const char *before, struct 
     if (error == 0 && PQntuples(result) == 0) {
         error = GS_ENOTFOUND;
     } else if (error == 0) {
-        error = gs_note_row_set(row, value_of(result, 0, 2), value_of(result, 0, 0), value_of(result, 0, 1));
+        error = gs_note_row_set(row, gs_pg_bytes(result, 0, 2), gs_pg_bytes(result, 0, 0), gs_pg_bytes(result, 0, 1));
         row->is_intact = row->is_intact || PQgetisnull(result, 0, 0) != 0;
     }
     PQclear(result);

@@ -13,10 +13,6 @@ static int run(struct gs_store *store, const char *name, const struct gs_pg_para
     return gs_pg_run_step(&postgres->link, name, parameters, ret_rows) == 0 ? 0 : gs_pg_trouble(postgres, GS_ESTORE);
 }
 
-static struct gs_slice text_at(const PGresult *rows, int row, int column) {
-    return gs_slice_make(PQgetvalue(rows, row, column), (size_t)PQgetlength(rows, row, column));
-}
-
 /* `limit` is the fourth parameter, unless it is 0. */
 static int query(struct gs_store *store, const char *name, const struct gs_state_key *key, uint64_t limit,
                  PGresult **ret_rows) {
@@ -37,7 +33,7 @@ static int list(struct gs_store *store, const struct gs_state_key *from, gs_stat
     int error = query(store, "state_keys", from, GS_STATE_PAGE_KEYS, &rows);
     for (int i = 0; error == 0 && i < PQntuples(rows); i++) {
         const struct gs_state_key key = {
-            .type = text_at(rows, i, 0), .id = text_at(rows, i, 1), .version = gs_pg_number(rows, i, 2)};
+            .type = gs_pg_bytes(rows, i, 0), .id = gs_pg_bytes(rows, i, 1), .version = gs_pg_number(rows, i, 2)};
         error = visit(context, &key);
     }
     PQclear(rows);
@@ -70,7 +66,7 @@ static int drop_conflicts(struct gs_store *store, struct gs_shard own, const PGr
     PGresult *deleted = NULL;
     uint32_t count = 0;
     for (int i = 0; i < PQntuples(rows); i++) {
-        if (gs_is_foreign(own, text_at(rows, i, 0), text_at(rows, i, 1))) {
+        if (gs_is_foreign(own, gs_pg_bytes(rows, i, 0), gs_pg_bytes(rows, i, 1))) {
             gs_pg_put_int8(&numbers, gs_pg_number(rows, i, 2));
             count++;
         }

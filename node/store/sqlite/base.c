@@ -1,34 +1,13 @@
 #include "node/store/index/kept_hash.h"
 #include "node/store/sqlite/impl.h"
 
-#include <string.h>
-
-static void hash_base(uint64_t position, struct gs_slice bytes, uint8_t ret_hash[GS_LOG_CHECKSUM_SIZE]) {
-    gs_kept_row_hash("gs-log-base-v1", &position, 1, bytes, ret_hash);
-}
-
 static int load_row(sqlite3_stmt *statement, struct gs_base *ret_base) {
-    uint8_t hash[GS_LOG_CHECKSUM_SIZE];
-    uint64_t position = (uint64_t)sqlite3_column_int64(statement, 0);
-    const void *stored = sqlite3_column_blob(statement, 1);
-    const void *bytes = sqlite3_column_blob(statement, 2);
-    struct gs_slice body = gs_slice_make(bytes, (size_t)sqlite3_column_bytes(statement, 2));
-    struct gs_base base = {0};
-    if (stored == NULL || bytes == NULL || sqlite3_column_bytes(statement, 1) != GS_LOG_CHECKSUM_SIZE) {
-        return GS_ECORRUPT;
-    }
-    hash_base(position, body, hash);
-    int error = memcmp(hash, stored, sizeof hash) == 0 ? gs_base_read(body, &base) : GS_ECORRUPT;
-    if (error == 0 && (base.position != position || position == 0)) {
-        error = GS_ECORRUPT;
-    }
-    if (error == 0) {
-        gs_base_close(ret_base);
-        *ret_base = base;
-    } else {
-        gs_base_close(&base);
-    }
-    return error;
+    const void *hash = sqlite3_column_blob(statement, 1);
+    const void *body = sqlite3_column_blob(statement, 2);
+    return gs_base_row_load((uint64_t)sqlite3_column_int64(statement, 0),
+                            gs_slice_make(hash, hash != NULL ? (size_t)sqlite3_column_bytes(statement, 1) : 0),
+                            gs_slice_make(body, body != NULL ? (size_t)sqlite3_column_bytes(statement, 2) : 0),
+                            ret_base);
 }
 
 int gs_sqlite_read_base(sqlite3 *db, struct gs_base *ret_base) {
@@ -51,7 +30,7 @@ int gs_sqlite_write_base(struct gs_sqlite *sqlite, const struct gs_base *base) {
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     int result = gs_base_write(base, &bytes) == 0 ? SQLITE_OK : SQLITE_NOMEM;
     if (result == SQLITE_OK) {
-        hash_base(base->position, gs_slice_make(bytes.bytes, bytes.length), hash);
+        gs_base_row_hash(base->position, gs_slice_make(bytes.bytes, bytes.length), hash);
         result = sqlite3_prepare_v2(sqlite->db, "INSERT OR REPLACE INTO log_base VALUES (1, ?1, ?2, ?3)", -1,
                                     &statement, NULL);
     }

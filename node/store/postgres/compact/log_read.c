@@ -50,8 +50,8 @@ int gs_pg_segment_after(struct gs_pg_link *link, uint64_t after, struct gs_pg_st
     if (error == 0 && PQntuples(ret_stored->result) > 0) {
         ret_stored->first = gs_pg_number(ret_stored->result, 0, 0);
         ret_stored->last = gs_pg_number(ret_stored->result, 0, 1);
-        ret_stored->records = gs_pg_segment_value(ret_stored->result, 0, 2);
-        ret_stored->lists = gs_pg_segment_value(ret_stored->result, 0, 3);
+        ret_stored->records = gs_pg_bytes(ret_stored->result, 0, 2);
+        ret_stored->lists = gs_pg_bytes(ret_stored->result, 0, 3);
     }
     return error;
 }
@@ -146,11 +146,11 @@ static int offer(struct query *query, const struct gs_log_row *row, const struct
 }
 
 static int offer_row(struct query *query, const PGresult *page, int index) {
-    const struct gs_slice checksum = gs_pg_segment_value(page, index, CHECKSUM);
+    const struct gs_slice checksum = gs_pg_bytes(page, index, CHECKSUM);
     struct gs_log_row row = {.position = gs_pg_number(page, index, POSITION),
                              .first_seq = gs_pg_number(page, index, FIRST_SEQ),
                              .last_seq = gs_pg_number(page, index, LAST_SEQ),
-                             .record = gs_pg_segment_value(page, index, RECORD)};
+                             .record = gs_pg_bytes(page, index, RECORD)};
     if (PQgetlength(page, index, ORIGIN) == GS_ORIGIN_SIZE) {
         memcpy(&row.origin, PQgetvalue(page, index, ORIGIN), GS_ORIGIN_SIZE);
     }
@@ -165,7 +165,7 @@ static int describe_damage(struct gs_pg_link *link, uint64_t first, uint64_t las
         error = gs_segment_add(ret_rows, &(struct gs_log_row){.position = at});
     }
     for (int i = 0; error == 0 && i < PQntuples(outlines); i++) {
-        struct gs_slice outline = gs_pg_segment_value(outlines, i, 1);
+        struct gs_slice outline = gs_pg_bytes(outlines, i, 1);
         struct gs_log_row named = {0};
         while (PQgetlength(outlines, i, 0) == GS_ORIGIN_SIZE && gs_segment_outline_next(&outline, &named)) {
             struct gs_log_row *row = gs_segment_find(ret_rows, named.position);
@@ -187,9 +187,8 @@ static int take_page(struct query *query, const PGresult *page) {
     uint64_t end = count == 0 ? query->last : gs_pg_number(page, has_segment ? 0 : count - 1, POSITION);
     struct gs_segment damaged = {0};
     const struct gs_segment *segment = &damaged;
-    int error = has_segment
-                    ? open_value(query->link, false, gs_pg_segment_value(page, 0, RECORD), end, query->last, &segment)
-                    : 0;
+    int error =
+        has_segment ? open_value(query->link, false, gs_pg_bytes(page, 0, RECORD), end, query->last, &segment) : 0;
     if (error == GS_ECORRUPT) {
         const uint64_t first = gs_pg_number(page, 0, FIRST_SEQ);
         segment = &damaged;
@@ -354,7 +353,7 @@ static int answer_versions(struct query *query, const struct gs_pg_parameters *g
     int error = gs_pg_link_run(query->link, "versions", given, &found);
     if (error == 0 && PQntuples(found) > 0) {
         const uint64_t last = gs_pg_number(found, 0, 1);
-        const struct gs_log_row loose = {.record = gs_pg_segment_value(found, 0, 0)};
+        const struct gs_log_row loose = {.record = gs_pg_bytes(found, 0, 0)};
         const struct gs_segment *lists = NULL;
         error = last > 0 ? open_value(query->link, true, loose.record, last, last, &lists) : 0;
         if (lists != NULL) {

@@ -37,10 +37,6 @@ struct gs_pg_stored_segment {
     struct gs_slice records, lists;
 };
 
-static inline struct gs_slice gs_pg_segment_value(const PGresult *result, int row, int column) {
-    return gs_slice_make(PQgetvalue(result, row, column), (size_t)PQgetlength(result, row, column));
-}
-
 /* log_read.c: runs a statement whose parameters are `count` numbers. `ret_result` may be NULL. */
 int gs_pg_run_numbers(struct gs_pg_link *link, const char *name, const uint64_t *numbers, int count,
                       PGresult **ret_result);

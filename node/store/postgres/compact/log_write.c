@@ -99,7 +99,7 @@ static void close_work(struct work *work) {
 static int read_records(struct work *work) {
     int error = gs_pg_run_numbers(work->link, "rows_between", work->range, 2, &work->record_rows);
     for (int i = 0; error == 0 && i < PQntuples(work->record_rows); i++) {
-        const struct gs_slice checksum = gs_pg_segment_value(work->record_rows, i, 4);
+        const struct gs_slice checksum = gs_pg_bytes(work->record_rows, i, 4);
         struct gs_log_row row;
         gs_buffer_append(&work->checksums, checksum.bytes, checksum.length);
         if (gs_pg_row_load(work->record_rows, i, &row) == 0) {
@@ -125,7 +125,7 @@ static int read_lists(struct work *work) {
             error = old->rows[at].position < position ? gs_segment_add(&work->lists, &old->rows[at]) : 0;
         }
         if (error == 0 && !is_end) {
-            const struct gs_log_row row = {.position = position, .record = gs_pg_segment_value(work->list_rows, i, 1)};
+            const struct gs_log_row row = {.position = position, .record = gs_pg_bytes(work->list_rows, i, 1)};
             error = gs_segment_add(&work->lists, &row);
         }
     }
