@@ -2,6 +2,8 @@
 
 #include "node/base/assertion.h"
 #include "node/history/locate.h"
+#include "node/history/rollback/rollback_causality.h"
+#include "node/model/deletion.h"
 #include "node/model/event_types.h"
 #include "node/model/render/event_changes.h"
 
@@ -44,54 +46,92 @@ static bool is_deletion(const struct gs_event *event) {
     return gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE) && !gs_event_announces_expiry(event);
 }
 
-static bool is_announced(const struct gs_aggregate *state) {
-    struct gs_expiry expiry;
-    return gs_aggregate_expiry(state, &expiry) && expiry.is_announced;
+/* A large deletion begins with events that remove only fields and timers. */
+static bool is_last_part(const struct gs_delta *delta) {
+    const struct gs_change *last = delta->count > 0 ? &delta->changes[delta->count - 1] : NULL;
+    return last == NULL || last->path.depth == 0 || gs_change_sets_or_cancels_expiry(last);
 }
 
-static bool has_data(const struct gs_aggregate *state) {
-    return gs_aggregate_exists(state) && !gs_aggregate_has_only_rights(state);
+/* The final state keeps the rights that are discarded for a deletion, but not a late grant that is taken back. */
+static bool discards_rights(const struct gs_event *event, const struct gs_delta *delta) {
+    return gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE) && delta->count > 0 &&
+           delta->changes[delta->count - 1].kind == GS_OP_UNSET;
 }
 
-static bool is_alive(const struct gs_aggregate *state) {
-    return has_data(state) && !is_announced(state);
+static struct gs_logged locate(const struct gs_event_cursor *cursor) {
+    return (struct gs_logged){cursor->record->head.origin, cursor->event->seq, cursor->record->position};
 }
 
-/* A deletion that leaves a visible aggregate was meant for its predecessor. Only a reuse can leave late writes, which a
- * further event deletes. */
-static bool ends_aggregate(struct walk *walk, const struct gs_aggregate *state, bool is_later) {
-    if (is_later && gs_slice_is(walk->cursor.event->event_type, GS_EXPIRY_REPLACED_EVENT_TYPE)) {
-        return true;
+/* True if the walk's event is concurrent with the last deletion by another origin, so that it meets a successor. */
+static bool meets_successor(struct walk *walk) {
+    const struct gs_logged event = locate(&walk->cursor);
+    struct gs_past past = *walk->cursor.past;
+    struct gs_causality causality = {.past = &past};
+    struct walk back = {0};
+    bool is_found = false;
+    past.records = NULL; /* so the walk's event stays valid */
+    begin(&back, &past, walk->versions.type, walk->versions.id,
+          (struct gs_history_range){.first = 1, .last = walk->version, .descending = true});
+    while (!is_found && step(&back)) {
+        is_found = is_deletion(back.cursor.event) && !gs_origin_equal(&back.cursor.record->head.origin, &event.origin);
     }
-    struct gs_aggregate *rest = gs_aggregate_clone(state, NULL);
-    walk->error = rest != NULL ? gs_aggregate_apply(rest, &walk->cursor.change->delta) : GS_ENOMEM;
-    const bool ends = walk->error != 0 || !is_alive(rest);
-    gs_aggregate_free(rest);
-    return ends;
+    const int result = is_found ? gs_causality_has_seen(&causality, &event, locate(&back.cursor)) : back.error;
+    walk->error = result < 0 && result != GS_EGONE ? result : 0;
+    gs_causality_close(&causality);
+    gs_event_cursor_close(&back.cursor);
+    return is_found && result == 0;
 }
 
-/* Applies the events of the walk until the aggregate is deleted, or until another event reports its expiry. */
+/* A deletion that leaves data was meant for a predecessor, unless it is a reuse that leaves late writes. */
+static bool ends_aggregate(struct walk *walk, const struct gs_aggregate *rest, bool is_later) {
+    const bool reuses = is_later && gs_slice_is(walk->cursor.event->event_type, GS_EXPIRY_REPLACED_EVENT_TYPE);
+    return !gs_aggregate_has_data(rest) || (reuses && !meets_successor(walk));
+}
+
+/* An announcement of another time repeats the report of `at_ms`, unless it was meant for a predecessor. */
+static uint64_t find_own_time(struct walk *walk, uint64_t at_ms) {
+    const bool announces = gs_event_announces_expiry(walk->cursor.event);
+    const uint64_t named_ms = announces ? gs_change_expiry_ms(walk->cursor.change->delta.changes) : at_ms;
+    return named_ms == at_ms || at_ms == 0 || meets_successor(walk) ? named_ms : at_ms;
+}
+
+/* Applies the events of the walk until the aggregate is deleted. */
 static void follow(struct walk *walk, uint64_t version, struct gs_expiry_outcome *outcome) {
-    while (step(walk)) {
-        const struct gs_slice type = walk->cursor.event->event_type;
-        const bool announces = gs_event_announces_expiry(walk->cursor.event);
+    struct gs_aggregate *rest = NULL; /* what remains after the parts of the current deletion */
+    uint64_t own_ms = gs_aggregate_announced_ms(outcome->state); /* the time of the expiry that is followed */
+    bool was_void = false;
+    while (outcome->deletion == 0 && step(walk)) {
+        const struct gs_event *event = walk->cursor.event;
+        const struct gs_delta *delta = &walk->cursor.change->delta;
+        const bool deletes = is_deletion(event);
         const bool is_later = walk->version > version;
-        if (is_deletion(walk->cursor.event) && ends_aggregate(walk, outcome->state, is_later)) {
-            outcome->is_void = outcome->is_void && is_later && !gs_event_type_has(type, GS_EVENTS_SILENT);
+        if (deletes && rest == NULL && (rest = gs_aggregate_clone(outcome->state, NULL)) == NULL) {
+            walk->error = GS_ENOMEM;
+        } else if (!discards_rights(event, delta)) {
+            walk->error = rest != NULL ? gs_aggregate_apply(rest, delta) : 0;
+            walk->error = walk->error != 0 || deletes ? walk->error : gs_aggregate_apply(outcome->state, delta);
+        }
+        if (walk->error != 0 || (deletes && !is_last_part(delta))) {
+            continue;
+        }
+        if (deletes && ends_aggregate(walk, rest, is_later)) {
+            const bool is_silent = gs_event_type_has(event->event_type, GS_EVENTS_SILENT);
+            outcome->is_void &= gs_aggregate_announced_ms(outcome->state) != 0 || (is_later && !is_silent);
             outcome->deletion = walk->version;
-            return;
+        } else if (deletes) {
+            gs_aggregate_free(outcome->state);
+            outcome->state = rest;
+            rest = NULL;
         }
-        if (walk->error == 0 && !gs_slice_is(type, GS_SPENT_EVENT_TYPE)) {
-            walk->error = gs_aggregate_apply(outcome->state, &walk->cursor.change->delta);
+        const uint64_t at_ms = gs_aggregate_announced_ms(outcome->state);
+        own_ms = is_later ? own_ms : find_own_time(walk, at_ms);
+        if (outcome->deletion == 0 && walk->version >= version && gs_aggregate_has_data(outcome->state)) {
+            outcome->is_void = at_ms == 0 || at_ms != own_ms;
         }
-        if (outcome->is_void && announces && is_announced(outcome->state)) {
-            return;
-        }
-        if (walk->version >= version && has_data(outcome->state)) {
-            outcome->is_void = !is_announced(outcome->state);
-            outcome->was_void = outcome->was_void || outcome->is_void;
-        }
+        outcome->reinstatement = was_void && deletes && !outcome->is_void ? walk->version : outcome->reinstatement;
+        was_void = outcome->is_void || (was_void && !deletes);
     }
+    gs_aggregate_free(rest);
 }
 
 int gs_expiry_outcome_find(const struct gs_past *past, struct gs_slice type, struct gs_slice id, uint64_t version,
@@ -112,13 +152,14 @@ int gs_expiry_outcome_find(const struct gs_past *past, struct gs_slice type, str
         walk.error = gs_past_rebuild(past, type, id, &written, &start, &(struct gs_problem){0});
     }
     struct gs_expiry_outcome outcome = {.state = start.aggregate};
-    expires = outcome.state != NULL && (expires || is_announced(outcome.state));
+    expires = outcome.state != NULL && (expires || gs_aggregate_announced_ms(outcome.state) != 0);
     if (expires) {
         begin(&walk, past, type, id, (struct gs_history_range){.first = written.version + 1, .last = start.current});
         walk.version = written.version;
         follow(&walk, version, &outcome);
+        start.aggregate = outcome.state;
     }
-    if (expires && walk.error == 0 && !outcome.is_void && has_data(outcome.state)) {
+    if (expires && walk.error == 0 && !outcome.is_void && gs_aggregate_has_data(outcome.state)) {
         start.aggregate = NULL;
     } else {
         outcome.state = NULL;
@@ -151,7 +192,7 @@ static int judge_by_present(struct walk *walk, uint64_t version, bool *ret_is_vo
                                    .type = walk->versions.type,
                                    .id = walk->versions.id};
     const int error = gs_aggregate_log_rebuild(&log, walk->version, &state);
-    *ret_is_void = error == 0 && is_alive(state);
+    *ret_is_void = error == 0 && gs_aggregate_has_data(state) && gs_aggregate_is_visible(state);
     gs_aggregate_free(state);
     return error == GS_EIO || error == GS_ENOMEM ? error : 0;
 }
@@ -168,12 +209,14 @@ int gs_expiry_is_void(const struct gs_event_cursor *cursor, bool *ret_is_void) {
     walk.error =
         gs_event_announces_expiry(cursor->event) ? gs_event_cursor_version(cursor, change, &version, &vector) : 0;
     if (walk.error == 0 && version > 0) {
+        const gs_dot announcement = {change->delta.origin, {change->delta.seq, change->delta.changes->index}};
         walk.error = gs_event_cursor_write_ops(cursor, change, &ops, &correction);
         bool is_in_doubt =
             gs_event_reports_announcement(cursor->event) ? correction != GS_CORRECTION_NONE : vector.count > 1;
         begin(&walk, cursor->past, change->aggregate_type, change->aggregate_id,
               (struct gs_history_range){.first = version + 1, .last = UINT64_MAX});
-        while (!is_in_doubt && step(&walk) && !is_deletion(walk.cursor.event)) {
+        while (!is_in_doubt && step(&walk) &&
+               !(is_deletion(walk.cursor.event) && gs_delta_supersedes(&walk.cursor.change->delta, announcement))) {
             is_in_doubt = gs_delta_changes_expiry(&walk.cursor.change->delta);
         }
         if (walk.error == 0 && is_in_doubt) {
@@ -224,7 +267,7 @@ int gs_expiry_seek_reinstated(struct gs_event_cursor *cursor) {
             gs_expiry_outcome_find(cursor->past, walk.versions.type, walk.versions.id, walk.version, false, &outcome);
     }
     if (error == 0) {
-        error = outcome.was_void && !outcome.is_void && outcome.deletion == deletion
+        error = !outcome.is_void && outcome.reinstatement == deletion
                     ? gs_event_cursor_seek(cursor, position, walk.cursor.number)
                     : GS_ENOTFOUND;
     }

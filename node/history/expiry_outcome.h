@@ -9,8 +9,9 @@
 #include "node/history/event_cursor.h"
 
 struct gs_expiry_outcome {
-    bool is_void, was_void;
-    uint64_t deletion; /* the version of the event that has deleted the aggregate, or 0 */
+    bool is_void;
+    uint64_t deletion;      /* the version of the event that has completed the aggregate's deletion, or 0 */
+    uint64_t reinstatement; /* the version of the deletion that has made a void announcement true again, or 0 */
     /* Owned: the aggregate with all writes before that deletion, and with the rights that it discards. NULL unless the
      * expiry is true and retention has left enough of the log. */
     struct gs_aggregate *state;

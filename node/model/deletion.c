@@ -3,6 +3,42 @@
 #include <globalstate/expiry.h>
 #include <globalstate/rights.h>
 
+bool gs_aggregate_has_data(const struct gs_aggregate *state) {
+    return gs_aggregate_exists(state) && !gs_aggregate_has_only_rights(state);
+}
+
+uint64_t gs_aggregate_announced_ms(const struct gs_aggregate *state) {
+    struct gs_expiry expiry;
+    const bool is_hidden = gs_aggregate_exists(state) && !gs_aggregate_is_visible(state);
+    return is_hidden && gs_aggregate_expiry(state, &expiry) ? expiry.at_ms + (expiry.at_ms == 0) : 0;
+}
+
+uint64_t gs_change_expiry_ms(const struct gs_change *change) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, change->value.bytes, change->value.length);
+    if (gs_change_announces_expiry(change)) {
+        (void)gs_read_array(&reader, 2);
+    }
+    const uint64_t ms = gs_read_uint(&reader);
+    return reader.error != 0 ? 0 : ms + (ms == 0);
+}
+
+/* The map under the same name has the timers. */
+bool gs_change_sets_or_cancels_expiry(const struct gs_change *change) {
+    return change->path.depth == 1 && gs_slice_is(change->path.names[0], GS_EXPIRY_NAME) &&
+           !gs_change_announces_expiry(change) && !gs_change_marks_deletion(change) &&
+           (change->kind == GS_OP_SET || change->cleared_count > 1 ||
+            (change->cleared_count == 1 && change->cleared->type != GS_TYPE_MAP));
+}
+
+static int is_dot(void *context, const gs_origin *origin, gs_point at) {
+    return gs_dot_compare(context, &(gs_dot){.origin = *origin, .at = at}) == 0 ? 1 : 0;
+}
+
+bool gs_delta_supersedes(const struct gs_delta *delta, gs_dot dot) {
+    return gs_delta_visit_claims(delta, is_dot, &dot) != 0;
+}
+
 struct spending {
     const gs_origin *spared; /* may be NULL */
     struct gs_aggregate *state;

@@ -2,6 +2,7 @@
 
 #include "node/history/locate.h"
 #include "node/history/rollback/rollback_expiry.h"
+#include "node/model/deletion.h"
 #include "node/model/event_types.h"
 #include "node/model/import.h"
 
@@ -64,10 +65,6 @@ static int rebuild_before(const struct gs_window *window, const struct gs_window
     return gs_past_rebuild(window->past, window->type, window->id, &point, ret_state, window->problem);
 }
 
-static bool has_data(const struct gs_aggregate *state) {
-    return gs_aggregate_exists(state) && !gs_aggregate_has_only_rights(state);
-}
-
 /* Finds the oldest write that has seen a deletion. Returns 1, 0 if a write took the aggregate for expired, or GS_EGUARD
  * if one found it absent although its region had both `first` and its postponement. */
 static int find_next_write(const struct gs_window *window, const struct gs_window_event *first,
@@ -121,7 +118,7 @@ static int check_later_writes(const struct gs_window *window, const struct gs_wi
         return result;
     }
     const int error = rebuild_before(window, next, &left);
-    result = error != 0 ? error : has_data(left.aggregate) ? 1 : GS_EGUARD;
+    result = error != 0 ? error : gs_aggregate_has_data(left.aggregate) ? 1 : GS_EGUARD;
     for (const struct gs_window_event *event = window->events; result > 0 && event <= next; event++) {
         const bool follows = is_write(event->shown.event_type) && gs_window_has_seen(event, first);
         result = follows && may_replace_deleted(event, old, left.aggregate) ? GS_EGUARD : 1;
@@ -177,7 +174,7 @@ static int check_undivided(const struct gs_past *past, const struct gs_delta *la
 static bool find_expiry(const struct gs_window *window, const struct gs_window_event *first,
                         const struct gs_window_event *postponement, const struct gs_aggregate *old, uint64_t *ret_ms) {
     struct gs_expiry expiry = {.at_ms = gs_hlc_ms(first->delta.clock)};
-    bool found = has_data(old) && (postponement > first || gs_aggregate_expiry(old, &expiry));
+    bool found = gs_aggregate_has_data(old) && (postponement > first || gs_aggregate_expiry(old, &expiry));
     for (const struct gs_window_event *event = first + 1;
          postponement > first && event < window->events + window->count; event++) {
         found = found && !(event->is_expiry && are_concurrent(event, first));

@@ -1,8 +1,5 @@
 """An expiry in separated regions only hides the aggregate, unless a write reuses its id (docs/expiry.md).
 `World.expire` always records a deletion, and `reconcile` withdraws it when the regions meet."""
-from itertools import combinations
-from typing import Iterator
-
 from outcomes import Difference, Skip, expect
 from schemas import Schema
 from session import Session, Step, seconds
@@ -64,19 +61,6 @@ def choose_for_successor(session: Session, key: str, removals: list[Entry]) -> N
         world.add(deletion)
 
 
-def possible_pasts(world: World, key: str, expiry: Event) -> Iterator[frozenset[Event]]:
-    """If a reused id has expired again before the regions met, its final state can have some of the late writes to the
-    old aggregate, depending on the order of their arrival and removal (docs/anomalies.md, "Expiry")."""
-    yield expiry.saw
-    for meeting in [event for event in world.history(key, expiry.saw) if event.changes[key]][-1:]:
-        before = expiry.saw - {meeting} - meeting.withdraws
-        events = list(world.history(key, before))
-        late = [event for event in events if meeting.withdraws and event.identity[0] and any(
-            reuse not in event.saw and event not in reuse.saw for reuse in reuses(key, events))]
-        for count in range(len(late)):
-            yield from (before.difference(removed) for removed in combinations(late, count))
-
-
 def expired(session: Session, step: Step) -> None:
     """Waits for the events of an expiry. Separated regions announce it, and only linked regions or a home delete."""
     key, region, world = step["on"], step["in"], session.world
@@ -102,8 +86,5 @@ def expired(session: Session, step: Step) -> None:
         expect("expiry: events", sorted(written()), sorted(wanted), f"{key} in {region}")
     if world.is_linked:
         answer = session.get(region, f"/state/{session.name(key)}?atVersion={written()['gs.expired']}")
-        finals = ({"state": schema.shown(world.state_of(key, saw).document or {}), "final": True}
-                  for saw in possible_pasts(world, key, expiry))
-        usual, found = next(finals), answer.json.get("expired")
-        if found != usual and found not in finals:
-            expect("expiry: final state", found, usual, key)
+        final = {"state": schema.shown(world.state_of(key, expiry.saw).document or {}), "final": True}
+        expect("expiry: final state", answer.json.get("expired"), final, key)

@@ -128,7 +128,7 @@ process_tests = [
   ['action_tables', files('actions/test_tables.py'), [], 240],
   ['timers', files('actions/test_timers.py'), [], 300],
   ['expiry', files('types/test_expiry.py'), [], 180],
-  ['revival', files('types/test_revival.py'), [], 240],
+  ['revival', files('types/test_revival.py'), [], 360],
   ['standby_provider', files('standby/test_standby_provider.py'), [], 300],
   ['threat_model', files('access/test_threat_model.py'), [], 240],
   ['token_keys', files('access/test_token_keys.py'), [], 120],

@@ -23,6 +23,7 @@
 #include "node/core/write/spend.h"
 #include "node/core/write/write.h"
 #include "node/core/write/writers.h"
+#include "node/model/deletion.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/rights.h>
@@ -46,15 +47,6 @@ static bool had_applied(const struct gs_core *core, const struct gs_batch_head *
                         uint64_t seq) {
     return gs_origin_equal(origin, &head->origin) ||
            seq <= gs_events_witnessed(gs_registry_find(core, &head->origin), head, origin);
-}
-
-static int is_dot(void *context, const gs_origin *origin, gs_point at) {
-    return gs_dot_compare(context, &(gs_dot){.origin = *origin, .at = at}) == 0 ? 1 : 0;
-}
-
-static bool supersedes(const struct gs_delta *delta, const struct gs_expiry *expiry) {
-    gs_dot dot = expiry->set;
-    return gs_delta_visit_claims(delta, is_dot, &dot) != 0;
 }
 
 /* True if this node may remove writes to an aggregate that another region has deleted. The deleting region's clock may
@@ -112,10 +104,6 @@ static bool misses_writes(const struct gs_core *core, const struct gs_cell *cell
     return false;
 }
 
-static bool has_data(const struct gs_aggregate *state) {
-    return gs_aggregate_exists(state) && !gs_aggregate_has_only_rights(state);
-}
-
 struct effect {
     bool leaves_data; /* false if only rights remain, as when the deletion has missed only an event that spends some */
     bool leaves_time, removes_data;
@@ -140,7 +128,7 @@ static struct effect try_deletion(const struct gs_cell *cell, const struct gs_de
     struct gs_buffer after = {0};
     struct gs_aggregate *rest = gs_aggregate_clone(cell->aggregate, NULL);
     if (rest != NULL && gs_aggregate_apply(rest, deletion) == 0) {
-        effect.leaves_data = has_data(rest);
+        effect.leaves_data = gs_aggregate_has_data(rest);
         effect.leaves_time = gs_aggregate_last_expire(rest, &(struct gs_expiry){0});
         effect.removes_data =
             !effect.leaves_data || removes_conflicting_value(cell->aggregate, rest) ||
@@ -235,8 +223,8 @@ static enum preparation prepare_for_silent(const struct gs_core *core, const str
 static enum preparation prepare_for_reported(const struct gs_core *core, const struct gs_cell *cell,
                                              const struct gs_batch_head *head, const struct gs_event *event,
                                              const struct gs_delta *delta, struct gs_expiry *expiry) {
-    if (!gs_expiry_find(cell, expiry) || !agrees(core, cell, event, expiry) || !supersedes(delta, expiry) ||
-        is_late_time(core, cell, expiry)) {
+    if (!gs_expiry_find(cell, expiry) || !agrees(core, cell, event, expiry) ||
+        !gs_delta_supersedes(delta, expiry->set) || is_late_time(core, cell, expiry)) {
         return NOTHING;
     }
     const bool of_any_region = is_recent(core, event) && !cell->has_unaware_write;
@@ -354,9 +342,8 @@ static bool is_merged_copy(const struct gs_core *core, const gs_origin *origin, 
 static bool is_left_to_merge(const struct gs_core *core, const struct gs_tombstone *tombstone,
                              const struct gs_delta *delta) {
     const struct gs_aggregate *state = tombstone->cell->aggregate;
-    return tombstone->replaced == 0 && tombstone->late == NULL && gs_aggregate_exists(state) &&
-           !gs_aggregate_has_only_rights(state) && !is_own(core, &delta->origin) &&
-           is_merged_copy(core, &delta->origin, delta->seq);
+    return tombstone->replaced == 0 && tombstone->late == NULL && gs_aggregate_has_data(state) &&
+           !is_own(core, &delta->origin) && is_merged_copy(core, &delta->origin, delta->seq);
 }
 
 /* A change to an aggregate that has a tombstone. 0 or GS_ENOMEM. */
@@ -396,7 +383,7 @@ static void note_latecomer(const struct gs_core *core, struct gs_cell *cell, con
         return;
     }
     if (before == NULL || gs_dot_compare(&before->set, &now.set) != 0) {
-        cell->expiry_came_late = cell->expiry_came_late || before == NULL || !supersedes(delta, before);
+        cell->expiry_came_late = cell->expiry_came_late || before == NULL || !gs_delta_supersedes(delta, before->set);
     } else if (!had_applied(core, head, &now.set.origin, now.set.at.seq)) {
         cell->has_unaware_write = true;
     }
@@ -437,7 +424,7 @@ static int apply_tracked(struct gs_core *core, struct gs_cell *cell, const struc
     const bool is_awaited = is_merged && had_expiry && !before.is_left && gs_hlc_ms(event->clock) >= before.at_ms;
     const bool is_silent = expires && gs_event_type_has(event->event_type, GS_EVENTS_SILENT);
     bool buries = expires && (had_expiry || (is_silent && gs_aggregate_last_expire(cell->aggregate, &before))) &&
-                  supersedes(delta, &before) && !is_late_time(core, cell, &before);
+                  gs_delta_supersedes(delta, before.set) && !is_late_time(core, cell, &before);
     if (buries && !is_silent) {
         buries = is_awaited ? core->mode.recovering || agrees(core, cell, event, &before)
                             : agrees(core, cell, event, &before) && is_recent(core, event);
@@ -459,7 +446,7 @@ static int apply_tracked(struct gs_core *core, struct gs_cell *cell, const struc
     }
     note_latecomer(core, cell, head, delta, had_expiry ? &before : NULL);
     /* The removal of late writes from a successor must not replace the tombstone of its predecessor. */
-    const bool may_leave_successor = is_silent && !is_replacement(event) && has_data(cell->aggregate);
+    const bool may_leave_successor = is_silent && !is_replacement(event) && gs_aggregate_has_data(cell->aggregate);
     error = buries && !may_leave_successor && cell->expiry == 0
                 ? gs_tombstone_add(core, cell, &before, delta, is_replacement(event))
                 : 0;
@@ -507,8 +494,7 @@ static int delete_late(struct gs_core *core, struct gs_tombstone *tombstone) {
     if (error != 0) {
         return error == GS_ENOMEM ? error : 0;
     }
-    if (late != NULL && ((gs_aggregate_exists(late) && !gs_aggregate_has_only_rights(late)) ||
-                         gs_aggregate_last_expire(late, &(struct gs_expiry){0}))) {
+    if (late != NULL && (gs_aggregate_has_data(late) || gs_aggregate_last_expire(late, &(struct gs_expiry){0}))) {
         error = gs_expiry_delete_late(core, tombstone->cell, late, tombstone->replaced != 0);
     }
     if (error != 0 && error != GS_EINVAL) {

@@ -1,6 +1,7 @@
 #include "node/history/rollback/restoration.h"
 
 #include "node/history/rollback/rollback_expiry.h"
+#include "node/model/deletion.h"
 
 #include <globalstate/expiry.h>
 

@@ -30,17 +30,6 @@ static const struct gs_cleared *find_expiry(const struct gs_delta *delta) {
     return NULL;
 }
 
-/* The time that a change sets or announces, or 0 for a cancellation. The time 0 itself is returned as 1. */
-static uint64_t read_time(const struct gs_change *change) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, change->value.bytes, change->value.length);
-    if (gs_change_announces_expiry(change)) {
-        (void)gs_read_array(&reader, 2);
-    }
-    const uint64_t ms = gs_read_uint(&reader);
-    return reader.error != 0 ? 0 : ms + (ms == 0);
-}
-
 /* Retention may have removed the event that set the time, which the announcement then stands for. */
 int gs_window_find_announced(const struct gs_window *window, const struct gs_delta *deletion, uint64_t *ret_ms) {
     const struct gs_cleared *entries = find_expiry(deletion);
@@ -55,10 +44,10 @@ int gs_window_find_announced(const struct gs_window *window, const struct gs_del
         const bool is_found = error == 0 && gs_event_cursor_select(&cursor, window->type, window->id);
         const struct gs_change *change = is_found ? gs_delta_find_change(&cursor.change->delta, dot->at) : NULL;
         if (change != NULL && gs_change_announces_expiry(change)) {
-            announced_ms = read_time(change) > announced_ms ? read_time(change) : announced_ms;
+            announced_ms = gs_change_expiry_ms(change) > announced_ms ? gs_change_expiry_ms(change) : announced_ms;
         } else if (change != NULL && !gs_change_marks_deletion(change) && cursor.change->delta.clock >= latest) {
             latest = cursor.change->delta.clock;
-            set_ms = read_time(change);
+            set_ms = gs_change_expiry_ms(change);
         }
         error = error == GS_ENOTFOUND ? 0 : error;
     }
@@ -155,8 +144,8 @@ static int resolve_named(struct gs_window *window, const struct gs_window_event 
     uint64_t announced_ms = 0;
     int error = 0;
     if (named->is_announcement) {
-        error = find_deletion(window, read_time(named->delta.changes), named, &deletion);
-        effect->stays_expired &= deletion != NULL || read_time(named->delta.changes) != hiding_ms;
+        error = find_deletion(window, gs_change_expiry_ms(named->delta.changes), named, &deletion);
+        effect->stays_expired &= deletion != NULL || gs_change_expiry_ms(named->delta.changes) != hiding_ms;
     } else if (named->is_expiry) {
         error = gs_window_find_announced(window, &named->delta, &announced_ms);
         deletion = announced_ms != 0 || gs_window_is_silent(named) ? named : NULL;
@@ -168,12 +157,6 @@ static int resolve_named(struct gs_window *window, const struct gs_window_event 
         }
     }
     return error;
-}
-
-/* The time whose announcement hides the state, as read_time returns it, or 0. */
-static uint64_t find_hiding_time(const struct gs_aggregate *state, struct gs_expiry *expiry) {
-    const bool is_hidden = gs_aggregate_exists(state) && !gs_aggregate_is_visible(state);
-    return is_hidden && gs_aggregate_expiry(state, expiry) ? expiry->at_ms + (expiry->at_ms == 0) : 0;
 }
 
 static int assume_deleted(struct gs_aggregate **state) {
@@ -188,15 +171,16 @@ static int resolve_version(struct gs_window *window, uint64_t hiding_ms, struct 
     const struct gs_window_event *deletion = NULL;
     struct gs_expiry expiry = {0};
     int error = gs_window_make_base(window, &window->base);
-    const uint64_t at_ms = error == 0 ? find_hiding_time(window->base, &expiry) : 0;
-    error = expiry.is_reported ? find_deletion(window, at_ms, NULL, &deletion) : error;
-    effect->stays_expired = expiry.is_reported && (deletion != NULL || at_ms == hiding_ms);
+    const uint64_t at_ms = error == 0 ? gs_aggregate_announced_ms(window->base) : 0;
+    const bool is_reported = at_ms != 0 && gs_aggregate_expiry(window->base, &expiry) && expiry.is_reported;
+    error = is_reported ? find_deletion(window, at_ms, NULL, &deletion) : error;
+    effect->stays_expired = is_reported && (deletion != NULL || at_ms == hiding_ms);
     return error == 0 && effect->stays_expired ? assume_deleted(&window->base) : error;
 }
 
 int gs_window_resolve_expiry(struct gs_window *window, const struct gs_rollback_goal *goal,
                              struct gs_expiry_effect *ret_effect) {
-    const uint64_t hiding_ms = find_hiding_time(window->now, &(struct gs_expiry){0});
+    const uint64_t hiding_ms = gs_aggregate_announced_ms(window->now);
     struct gs_expiry_effect effect = {.is_hidden = hiding_ms != 0, .stays_expired = hiding_ms != 0};
     int error = goal->event_count == 0 ? resolve_version(window, hiding_ms, &effect) : 0;
     for (uint32_t i = 0; error == 0 && i < goal->event_count; i++) {

@@ -18,14 +18,6 @@ struct gs_window_track {
     uint32_t count, capacity;
 };
 
-/* The map under the same name has the timers. */
-bool gs_change_sets_or_cancels_expiry(const struct gs_change *change) {
-    return change->path.depth == 1 && gs_slice_is(change->path.names[0], GS_EXPIRY_NAME) &&
-           !gs_change_announces_expiry(change) && !gs_change_marks_deletion(change) &&
-           (change->kind == GS_OP_SET || change->cleared_count > 1 ||
-            (change->cleared_count == 1 && change->cleared->type != GS_TYPE_MAP));
-}
-
 const struct gs_change *gs_delta_find_change(const struct gs_delta *delta, gs_point at) {
     for (uint32_t i = 0; i < delta->count; i++) {
         if (delta->changes[i].index == at.index) {

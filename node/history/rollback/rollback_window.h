@@ -82,8 +82,6 @@ int gs_window_build_twin(struct gs_window *window, const struct gs_rollback_goal
 int gs_window_begin_twin(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_twin **ret_twin);
 struct gs_twin_event gs_window_make_twin_event(const struct gs_window_event *event, bool is_omitted, bool keeps_timers);
 
-/* True for the change of an `expire` operation. */
-bool gs_change_sets_or_cancels_expiry(const struct gs_change *change);
 /* The change of `delta` that has the index of `at`, or NULL. */
 const struct gs_change *gs_delta_find_change(const struct gs_delta *delta, gs_point at);
 /* True if `a` comes before `b` when ordered by timestamp, and then by origin. */

@@ -1,6 +1,7 @@
 #include "node/service/live/hiding.h"
 
 #include "node/base/clock.h"
+#include "node/model/deletion.h"
 #include "node/model/event_types.h"
 #include "node/service/live/views.h"
 
@@ -171,7 +172,7 @@ static enum stage rebuild_stage(struct lookup *lookup, uint64_t version) {
         lookup->error = error == GS_EGONE || error == GS_ECORRUPT || error == GS_EERASED ? 0 : GS_EBUSY;
         return VISIBLE;
     }
-    const bool has_data = gs_aggregate_exists(state.aggregate) && !gs_aggregate_has_only_rights(state.aggregate);
+    const bool has_data = gs_aggregate_has_data(state.aggregate);
     const bool is_visible = gs_aggregate_is_visible(state.aggregate);
     gs_past_state_close(&state);
     return !has_data ? DELETED : is_visible ? VISIBLE : HIDDEN;

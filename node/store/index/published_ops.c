@@ -2,6 +2,7 @@
 
 #include "node/base/assertion.h"
 #include "node/model/commands/write.h"
+#include "node/model/deletion.h"
 #include "node/model/event_types.h"
 #include "node/model/render/event_changes.h"
 
@@ -34,8 +35,7 @@ static bool is_reported(const struct gs_aggregate *state, struct gs_expiry *ret_
 
 /* A copy keeps an aggregate whose expiry is announced but not reported. */
 static bool is_in_copy(const struct gs_aggregate *state) {
-    return gs_aggregate_exists(state) && !gs_aggregate_has_only_rights(state) &&
-           !is_reported(state, &(struct gs_expiry){0});
+    return gs_aggregate_has_data(state) && !is_reported(state, &(struct gs_expiry){0});
 }
 
 static uint64_t make_key(const struct inquiry *inquiry, uint64_t seq, const struct gs_slice *parts, size_t count) {

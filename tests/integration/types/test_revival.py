@@ -48,10 +48,49 @@ def expire(node, name, event_type="gs.expired"):
     wait_event(node, name, event_type)
 
 
+def announce(node, name):
+    """Like `expire` for an id that may have expired before. Returns the id of the gs.expired event."""
+    time.sleep(1 - time.time() % 1)  # Each expiry has another time.
+    version = node.write(name, op("expire", at=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()))).json["version"]
+    return wait_for("the announcement", lambda: [
+        one for one in get(node, "/events/" + name)["events"] if one["version"] > version], 30)[0]["eventId"]
+
+
+def past_of(node, name, event_id):
+    [version] = [one["version"] for one in get(node, "/events/" + name)["events"] if one["eventId"] == event_id]
+    return f"/state/{name}?atVersion={version}"
+
+
+def final_state(node, name, report):
+    path = past_of(node, name, report)
+    wait_for("the final state", lambda: get(node, path).get("expired", {}).get("final", True), 30)
+    return get(node, path).get("expired", {}).get("state")
+
+
+def drain(node, subscription):
+    """The ids of all waiting events. A `take` can be empty before it has examined them all."""
+    path, ids = "/subscriptions/" + subscription, set()
+
+    def is_drained():
+        taken = succeed(node.call("POST", path + "/take", {"limit": 100})).json
+        if taken["events"]:
+            ids.update(one["eventId"] for one in taken["events"])
+            succeed(node.call("POST", path + "/done", {"lease": taken["lease"]}))
+        return not taken["events"] and get(node, path)["lag"]["events"] == 0
+    wait_for("an empty queue", is_drained, 30)
+    return ids
+
+
 def renew(node, name):
     """Two writes precede the renewal, so that they arrive while the aggregate is hidden."""
     for one in (increment("/turn"), increment("/turn"), RENEW):
         node.write(name, one)
+
+
+def fill(node, name):
+    """Adds so many fields that their deletion needs several events."""
+    for part in range(6):
+        node.write(name, *(assign(f"/{part}{i:0200}", i) for i in range(1000)))
 
 
 def feed_of(node, name):
@@ -300,6 +339,83 @@ class TwoRegions(unittest.TestCase):
         self.assertEqual(self.take(self.us, "late"), [])
         self.assertEqual(replay(feed_of(self.eu, name)), {"host": "bob"})
 
+    def check_successor(self, name, write_late, added=None):
+        """EU reuses the id, and announces the successor's expiry, before it receives the writes of US."""
+        self.create_and_cut(name)
+        worker = name.split("/")[1]
+        self.worker(worker, eventTypes=["gs.expired"])
+        expire(self.eu, name)
+        self.eu.write(name, assign("/host", "bob"), increment("/turn", 5))
+        report = announce(self.eu, name)
+        write_late()
+        self.heal()
+        for node in self.cluster:
+            self.assertEqual(final_state(node, name, report), {"host": "bob", "turn": 5, **(added or {})}, node.region)
+            for one in get(node, "/events/" + name)["events"]:  # Some of these versions have a void outcome.
+                get(node, f"/state/{name}?atVersion={one['version']}&fields=/host")
+        self.assertIn(report, drain(self.eu, worker))
+
+    def test_the_final_state_of_a_successor_has_no_late_writes(self):
+        name = "match/successor"
+        self.check_successor(name, lambda: (self.us.write(name, assign("/host", "late")),
+                                            self.us.write(name, increment("/turn"))))
+
+    def test_the_final_state_of_a_successor_outlasts_a_late_renewal(self):
+        self.check_successor("match/outlasts", lambda: renew(self.us, "match/outlasts"))
+
+    def test_the_final_state_of_a_successor_outlasts_a_late_announcement(self):
+        name = "match/repeated"
+        self.check_successor(name, lambda: (renew(self.us, name), announce(self.us, name)))
+
+    def test_the_final_state_of_a_successor_has_no_late_writes_that_are_removed_in_parts(self):
+        self.check_successor("match/many", lambda: fill(self.us, "match/many"))
+
+    def test_the_final_state_of_a_successor_has_no_late_grant(self):
+        name = "vault/granted"
+        put_schema(self.eu, "vault", {"fields": {"/turn": {"type": "bounded_counter"}}})
+        self.check_successor(name, lambda: self.us.write(name, increment("/turn", 7), once="gift"))
+
+    def test_the_final_state_has_both_successors_that_merge(self):
+        name = "match/merged"
+        self.check_successor(name, lambda: (announce(self.us, name), self.us.write(name, assign("/guest", "cy"))),
+                             {"guest": "cy"})
+
+    def test_a_reuse_ends_an_aggregate_of_which_it_removes_nothing(self):
+        """After a DELETE, US cannot tell that its overwritten state is the old aggregate, and leaves it to EU."""
+        name = "match/overwritten"
+        self.eu.write(name, assign("/host", "first"))
+        succeed(self.eu.call("DELETE", "/state/" + name))
+        self.eu.write(name, assign("/host", "ada"))
+        self.cluster.wait_converged()
+        self.network.cut_all()
+        announce(self.eu, name)
+        self.us.write(name, assign("/host", "late"))
+        report = announce(self.us, name)
+        self.eu.write(name, assign("/host", "bob"))
+        self.heal()
+        assert_replicated(name, {"host": "bob"}, *self.cluster)
+        self.assertEqual(final_state(self.us, name, report), {"host": "late"})
+
+    def test_a_report_of_an_overridden_time_has_the_final_state(self):
+        name = "match/twice"
+        self.create_and_cut(name)
+        first, second = (announce(node, name) for node in self.cluster)
+        self.heal()
+        self.assertEqual([final_state(self.us, name, report) for report in (first, second)], [STATE] * 2)
+
+    def test_a_late_report_does_not_show_the_successor(self):
+        """The successor is visible in the first case, and hidden in the second. Both regions reuse the id."""
+        for name, expires in (("match/visible", False), ("match/hidden", True)):
+            self.create_and_cut(name)
+            announce(self.eu, name)
+            self.eu.write(name, assign("/host", "bob"))
+            late = announce(self.us, name)
+            if expires:
+                announce(self.eu, name)
+            self.us.write(name, assign("/guest", "cy"))
+            self.heal()
+            self.assertNotIn("expired", get(self.eu, past_of(self.eu, name, late)), name)
+
     def test_an_event_without_an_effect_hides_no_revival(self):
         name = "match/left"
         self.create_and_cut(name)
@@ -392,6 +508,45 @@ class TwoRegions(unittest.TestCase):
         self.eu.write("save/ada", assign("/data", "x" * 200000), RENEW)
         succeed(self.eu.call("POST", "/actions/register", {}, bearer=player("ada")))
         self.assertNotIn("expiresAt", get(self.eu, "/state/save/ada"))
+
+
+class OneRegion(unittest.TestCase):
+    def test_every_part_of_a_large_deletion_has_the_whole_final_state(self):
+        name = "match/large"
+        node, = self.enterContext(Cluster(PROGRAM, regions=(EU,)))
+        fill(node, name)
+        state = get(node, "/state/" + name)["state"]
+        first = node.write(name, op("expire", inSeconds=1)).json["version"] + 1
+        wait_for("the deletion", lambda: UNSET in get(node, f"/events/{name}?order=desc&limit=1")["events"][0]["ops"])
+        last = get(node, f"/state/{name}?atVersion={first}")["currentVersion"]
+        self.assertGreater(last, first)
+        for version in range(first, last + 1):
+            found = get(node, f"/state/{name}?atVersion={version}").get("expired")
+            self.assertTrue(found == {"state": state, "final": True}, version)
+
+
+class ThreeRegions(unittest.TestCase):
+    def test_a_renewal_voids_an_announcement_after_a_late_write_was_removed(self):
+        name, network = "match/m", Network()
+        cluster = self.enterContext(Cluster(PROGRAM, network=network))
+        eu, us, ap = cluster
+        cluster.wait_linked()
+        create(eu, name)
+        cluster.wait_converged()
+        succeed(eu.call("PUT", "/subscriptions/payout", {"from": "now", "eventTypes": ["gs.expired"]}))
+        network.isolate(US)
+        first = announce(eu, name)
+        eu.write(name, assign("/host", "bob"))
+        assert_replicated(name, {"host": "bob"}, ap)
+        network.cut_all()
+        announce(eu, name)
+        us.write(name, assign("/late", 1))
+        ap.write(name, RENEW)
+        network.link(EU, US).heal()
+        wait_event(eu, name, "gs.expiry.deleted")
+        network.heal()
+        assert_replicated(name, {"host": "bob"}, *cluster)
+        self.assertEqual(drain(eu, "payout"), {first})
 
 
 class LongOutage(unittest.TestCase):
