@@ -92,6 +92,15 @@ def snapshot_hides_merged_violation(programs: Programs) -> None:
 
 
 @expected_failure(
+    "A returning region loads a snapshot that contains a violation whose compensation is pending. It judges a later "
+    "write with that violation in effect, and waits an hour for a violation record that no other region writes.",
+    wrong=["the validators do not become idle"], runs_programs=True)
+def snapshot_hides_pending_compensation(programs: Programs) -> None:
+    output = programs.run("tests/simulation/test_return_law", "--first", "246880000029", "--seeds", "1")
+    expect(output.find(r"^seed \d+: (.*)"), [])
+
+
+@expected_failure(
     "An isolated region removes an aggregate's last field and creates it anew, while another region reuses the id. "
     "After a partition, the isolated region deletes its aggregate. After a return, the tombstones take it for a "
     "successor, so the two merge.",
