@@ -27,7 +27,9 @@ MODES = {"state": {}, "changes": {"content": "changes"}, "none": {"content": "no
 
 
 def get(node, path):
-    return succeed(node.call("GET", path)).json
+    """A read of history returns 503 while the index is behind, as it can be after large writes."""
+    [answer] = wait_for(path, lambda: [one for one in [node.call("GET", path)] if one.status != 503], 60)
+    return succeed(answer).json
 
 
 def event_types(node, name):
