@@ -344,20 +344,32 @@ static void test_an_announcement_after_the_upgrade_prevents_no_restoration(void 
     assert_settles_to(world, "{'old-user':'ada','score':7}");
 }
 
-/* Region B finds only its postponed time after the deletion, and removes it while region A restores the session. */
-static void test_the_removal_of_a_leftover_time_undoes_no_restoration(void **state) {
-    struct sim_world *world = *state;
+/* Only the postponed time of region B outlives the deletion. Region B is unreachable again after `linked_ms`, while
+ * region A restores the session. */
+static void restore_beside_leftover_time(struct sim_world *world, uint32_t linked_ms, bool is_left_to_b) {
     const uint64_t at_ms = create(world);
     sim_sessions_isolate(world, B, true);
     accept_write(world, B, "[{'op':'expire','inSeconds':3600}]");
     run_to(world, at_ms + 1000);
     sim_sessions_restart(world, B); /* It deletes nothing in its first seconds. */
     sim_sessions_isolate(world, B, false);
-    sim_run(world, 3000);
+    sim_run(world, linked_ms);
     sim_sessions_isolate(world, B, true);
+    assert_int_equal(world->nodes[B].core->expiries->hidden, is_left_to_b ? 1 : 0);
     repair(world, 15000);
+    assert_int_equal(world->nodes[B].core->expiries->hidden, 0);
     assert_state(world, A, "{'old-user':'ada'}");
     assert_settles_to(world, "{'old-user':'ada'}");
+}
+
+/* Region B removes the time concurrently with the restoration. */
+static void test_the_removal_of_a_leftover_time_undoes_no_restoration(void **state) {
+    restore_beside_leftover_time(*state, 1000, true);
+}
+
+/* Region A has its turn to remove the time before it restores the session. */
+static void test_the_removal_of_a_leftover_time_prevents_no_restoration(void **state) {
+    restore_beside_leftover_time(*state, 3000, false);
 }
 
 /* Nothing is left of the session when the regions meet, so the next write creates a new one. */
@@ -1019,6 +1031,7 @@ int main(int argc, char **argv) {
         IN_BOTH_STYLES(test_a_postponement_shortens_no_later_time),
         UNANNOUNCED(test_an_announcement_after_the_upgrade_prevents_no_restoration),
         UNANNOUNCED(test_the_removal_of_a_leftover_time_undoes_no_restoration),
+        UNANNOUNCED(test_the_removal_of_a_leftover_time_prevents_no_restoration),
         IN_BOTH_STYLES(test_a_restoration_waits_until_all_regions_have_the_postponement),
         UNANNOUNCED(test_a_session_that_is_created_before_the_restoration_stays_new),
         cmocka_unit_test_setup_teardown(test_a_postponement_from_a_long_partition, open_warm_direct, close_world),
