@@ -239,6 +239,7 @@ process_tests = [
   ['large_requests', files('api/test_large_requests.py'), [], 180],
   ['request_bounds', files('budgets/test_request_bounds.py'), [], 300],
   ['bootstrap', files('replication/test_bootstrap.py'), [], 240],
+  ['snapshot_order', files('replication/test_snapshot_order.py'), [], 400],
   ['catch_up', files('replication/test_catch_up.py'), [], 400],
   ['old_backup', files('storage/test_old_backup.py'), [], 300],
   ['drain', files('ownership/test_drain.py'), [], 300],

@@ -117,6 +117,9 @@ test('simulation-cut-after-a-return', simulate, args: ['--suspensions', '--optio
 # A restored heir brings a removed record back, so the returning region cuts its log twice at that record.
 test('simulation-cut-twice', simulate, args: ['--suspensions', '--options', 'shipped,fence', '--first', '8800990', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# The chunks of a snapshot overtake each other, which must not count against their sender.
+test('simulation-chunks-out-of-order', simulate, args: ['--chains', '--options', 'shipped,closed', '--first', '16000010', '--seeds', '1'], suite: 'simulation', timeout: 120)
+
 # Chains that each need one correction of the product.
 foreach name, seed : {'retired-links': '664', 'fresh-agreement': '1397'}
   test('simulation-chain-' + name, simulate, args: ['--chains', '--options', 'none', '--first', seed, '--seeds', '1'], suite: 'simulation', timeout: 120)

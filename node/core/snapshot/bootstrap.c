@@ -215,6 +215,10 @@ static int take_chunk(struct gs_core *core, const struct gs_snapshot *answer, st
     struct gs_buffer stage = {0};
     int error = gs_snapshot_verify_chunk(answer, &bootstrap->root_hash, &bootstrap->key);
     error = error == 0 ? gs_bootstrap_take_chunk(core, answer, &stage) : error;
+    if (error == GS_EGAP && !bootstrap->is_serial) {
+        bootstrap->is_serial = true;
+        return fail(core, "the peer's responses are out of order", 0);
+    }
     if (error == 0) {
         bootstrap->chunks++;
         core->stats.snapshot_chunks++;
@@ -354,7 +358,7 @@ static int ask_ahead(struct gs_core *core, struct gs_update *update) {
     struct gs_bootstrap *bootstrap = core->bootstrap;
     uint32_t max = bootstrap->rate > 0 ? 1 : GS_SNAPSHOT_AHEAD; /* under a cap they would come all at once */
     int error = 0;
-    if (bootstrap->asked_nodes[0].alone) {
+    if (bootstrap->asked_nodes[0].alone || bootstrap->is_serial) {
         return 0;
     }
     while (error == 0 && bootstrap->asked && bootstrap->question == GS_SNAPSHOT_WANT && bootstrap->node_count > 0 &&

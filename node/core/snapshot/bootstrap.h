@@ -29,7 +29,6 @@ struct gs_compare;
 struct gs_job;
 struct gs_sync_peer;
 
-/* A peer, by the number of its link (core.h). */
 enum {
     GS_BOOTSTRAP_EVENTS = 10000,        /* that a node lacks before it asks for a snapshot, by default */
     GS_BOOTSTRAP_EVENT_BYTES = 200,     /* of log, roughly */
@@ -93,7 +92,7 @@ const char *gs_bootstrap_stage(const struct gs_core *core);
  * does not fit what is verified. */
 int gs_bootstrap_push(struct gs_bootstrap *bootstrap, const struct gs_bootstrap_node *node);
 int gs_bootstrap_take_nodes(struct gs_bootstrap *bootstrap, const struct gs_snapshot *nodes);
-/* Stages a chunk (its signature is verified); appends what is to be kept of it to `ret_stage`. */
+/* Stages a chunk with a verified signature, and appends its record to `ret_stage`. GS_EGAP: It was not expected. */
 int gs_bootstrap_take_chunk(struct gs_core *core, const struct gs_snapshot *chunk, struct gs_buffer *ret_stage);
 /* What a start needs besides, tried by a core of its own. 0, GS_ENOMEM, or why not. */
 int gs_bootstrap_try(struct gs_core *core, const struct gs_bootstrap *bootstrap, uint64_t *ret_clock);

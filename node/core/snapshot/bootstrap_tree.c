@@ -48,29 +48,21 @@ int gs_bootstrap_push(struct gs_bootstrap *bootstrap, const struct gs_bootstrap_
     return error;
 }
 
-struct removal {
-    struct gs_digest_path_list {
-        struct gs_buffer names; /* bin after bin */
-        uint32_t count;
-    } list;
-};
-
 static int note_name(void *context, const struct gs_digest_leaf *leaf) {
-    struct removal *removal = context;
-    gs_write_bin(&removal->list.names, leaf->name.bytes, leaf->name.length);
-    removal->list.count++;
-    return removal->list.names.failed;
+    struct gs_buffer *names = context;
+    gs_write_bin(names, leaf->name.bytes, leaf->name.length);
+    return names->failed;
 }
 
 /* What the stage has below a prefix where there is nothing, or something else: taken out, also on the disk. */
 static int clear_below(struct gs_bootstrap *bootstrap, const struct gs_digest_prefix *prefix,
                        const struct gs_digest_tree *keep, struct gs_buffer *stage, uint32_t *ret_count) {
-    struct removal removal = {{{0}, 0}};
-    int error = gs_digest_tree_visit(&bootstrap->staged.tree, prefix, note_name, &removal);
+    struct gs_buffer names = {0};
+    int error = gs_digest_tree_visit(&bootstrap->staged.tree, prefix, note_name, &names);
     struct gs_reader reader;
-    gs_reader_init(&reader, removal.list.names.bytes, removal.list.names.length);
+    gs_reader_init(&reader, names.bytes, names.length);
     reader.nodes_left = UINT32_MAX;
-    for (uint32_t i = 0; error == 0 && i < removal.list.count; i++) {
+    while (error == 0 && reader.error == 0 && reader.at < reader.end) {
         struct gs_slice name = gs_read_bin(&reader, GS_CORE_NAME_MAX);
         gs_digest_path path = gs_digest_path_of(bootstrap->staged.tree.key, name);
         struct gs_digest_leaf found;
@@ -81,7 +73,7 @@ static int clear_below(struct gs_bootstrap *bootstrap, const struct gs_digest_pr
         gs_snapshot_write_leaf(name, 0, 0, (struct gs_slice){0}, stage);
         (*ret_count)++;
     }
-    gs_buffer_close(&removal.list.names);
+    gs_buffer_close(&names);
     return error;
 }
 
@@ -215,7 +207,7 @@ int gs_bootstrap_take_chunk(struct gs_core *core, const struct gs_snapshot *chun
     int error = chunk->prefixes->depth == node->prefix.depth &&
                         memcmp(chunk->prefixes->path, node->prefix.path.bytes, GS_COMPARE_PATH_SIZE) == 0
                     ? read_leaves(core, chunk->body, &node->prefix, &fresh, &count)
-                    : GS_EFORMAT;
+                    : GS_EGAP;
     if (error == 0) {
         struct gs_digest_entry entry = staged_at(&fresh.tree, &node->prefix);
         bool fits =

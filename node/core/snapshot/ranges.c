@@ -24,8 +24,9 @@ int gs_snapshot_send(gs_peer peer, const struct gs_snapshot *snapshot, struct gs
     }
     gs_message_write_snapshot(gs_slice_make(body.bytes, body.length), &message);
     gs_buffer_close(&body);
+    /* The rejection of a chunk that is too large must not overtake the chunks that were requested before it. */
     bool bulk = snapshot->op == GS_SNAPSHOT_RECORDS || snapshot->op == GS_SNAPSHOT_CHUNK ||
-                snapshot->op == GS_SNAPSHOT_CORE; /* one answer at a time: no other lane may overtake it */
+                snapshot->op == GS_SNAPSHOT_CORE || snapshot->end == GS_SNAPSHOT_LARGE;
     return gs_update_send_in(update, peer, bulk ? GS_LANE_BULK : GS_LANE_CONTROL, &message);
 }
 
