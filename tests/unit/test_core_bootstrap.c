@@ -172,6 +172,41 @@ static void test_chunk_cut_short(void **state) {
     assert_caught(world, "snapshot does not match the signed root hash");
 }
 
+/* Describes a snapshot of several chunks. Returns how many of them the node then requests at once. */
+static uint32_t begin_with_chunks(struct world *world) {
+    struct gs_snapshot root = world->root;
+    struct gs_snapshot_children children = {0};
+    struct gs_digest_entry entries[GS_DIGEST_FANOUT];
+    root.bytes = 3 * GS_BOOTSTRAP_CHUNK_BYTES;
+    assert_int_equal(
+        gs_snapshot_sign(&root, &world->fixture.config.cluster, &world->fixture.authors[LIAR].keys, &world->root_hash),
+        0);
+    say(world, LIAR, &root);
+    assert_int_equal(asked(world, LIAR), GS_SNAPSHOT_OPEN);
+    gs_digest_tree_children(&world->tree, &(struct gs_digest_prefix){0}, entries);
+    for (uint32_t i = 0; i < GS_DIGEST_FANOUT; i++) {
+        children.inner |= (uint16_t)(entries[i].kind == GS_DIGEST_INNER ? 1U << i : 0);
+        children.leaf |= (uint16_t)(entries[i].kind == GS_DIGEST_LEAF ? 1U << i : 0);
+        children.hashes[i] = entries[i].hash;
+        children.counts[i] = entries[i].count;
+    }
+    say(world, LIAR, &(struct gs_snapshot){.op = GS_SNAPSHOT_NODES, .count = 1, .children = &children});
+    assert_int_equal(asked(world, LIAR), GS_SNAPSHOT_WANT);
+    return 1 + world->fixture.core->bootstrap->ahead_count;
+}
+
+/* An unexpected chunk counts against its sender only if a single one was requested. */
+static void test_a_chunk_out_of_order_ends_the_pipelining(void **state) {
+    struct world *world = *state;
+    assert_int_equal(begin_with_chunks(world), 1 + GS_SNAPSHOT_AHEAD);
+    give(world, gs_slice_make(world->chunk.bytes, world->chunk.length), true);
+    assert_false(core_dropped(&world->fixture, LIAR));
+    assert_int_equal(asked(world, LIAR), GS_SNAPSHOT_ASK);
+    assert_int_equal(begin_with_chunks(world), 1);
+    give(world, gs_slice_make(world->chunk.bytes, world->chunk.length), true);
+    assert_caught(world, "snapshot does not match the signed root hash");
+}
+
 /* Asks for parts of the one aggregate that there is: it is too large for a chunk. */
 static void begin_with_parts(struct world *world) {
     struct gs_snapshot large = {.op = GS_SNAPSHOT_END, .end = GS_SNAPSHOT_LARGE};
@@ -457,6 +492,7 @@ int main(void) {
         TEST(test_forged_chunk),
         TEST(test_chunk_of_somebody_else),
         TEST(test_chunk_cut_short),
+        TEST(test_a_chunk_out_of_order_ends_the_pipelining),
         TEST(test_besides_are_tried),
         TEST(test_other_parts),
         TEST(test_endless_nodes),

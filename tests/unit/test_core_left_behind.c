@@ -59,6 +59,27 @@ static void test_all_is_elsewhere(void **state) {
     assert_true(begins_anew(fixture, heads, 2, 1));
 }
 
+/* Like a retired region, author 2 lacks our events, and links again and again for a moment. */
+static void test_brief_links_do_not_restart_the_wait(void **state) {
+    struct core_fixture *fixture = *state;
+    const struct gs_head heads[] = {our_head(fixture), lacked(fixture)};
+    bool is_set_aside = false;
+    for (int i = 0; !is_set_aside; i++) {
+        assert_true(i < LOOKS);
+        if (i % 8 == 7) {
+            core_link(fixture, 2, NULL, 0);
+            core_tick(fixture, 1);
+            core_step(fixture, (struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = 3}});
+        }
+        core_tell(fixture, 0, GS_VECTOR_TELL, heads, 2);
+        core_deliver(fixture, 0, GS_BATCHES_GONE, NULL, 0);
+        core_tell(fixture, 1, GS_VECTOR_TELL, heads, 1);
+        core_tick(fixture, LOOK_MS);
+        is_set_aside = fixture->update.set_aside;
+        core_settle(fixture);
+    }
+}
+
 static void test_one_alone_says_so(void **state) {
     struct core_fixture *fixture = *state;
     const struct gs_head heads[] = {our_head(fixture), lacked(fixture)};
@@ -243,6 +264,7 @@ int main(void) {
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
     const struct CMUnitTest tests[] = {
         CASE(test_all_is_elsewhere),
+        CASE(test_brief_links_do_not_restart_the_wait),
         CASE(test_one_alone_says_so),
         CASE(test_something_is_nowhere_else),
         CASE(test_something_else_is_elsewhere),
