@@ -50,10 +50,15 @@ def expire(node, name, event_type="gs.expired"):
     wait_event(node, name, event_type)
 
 
-def announce(node, name):
+def next_second():
+    """Waits for a new second, and returns it. Without an argument, gmtime reads a coarse clock that lags behind."""
+    time.sleep(1 - time.time() % 1)
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time()))
+
+
+def announce(node, name, at=None):
     """Like `expire` for an id that may have expired before. Returns the id of the gs.expired event."""
-    time.sleep(1 - time.time() % 1)  # Each expiry has another time.
-    version = node.write(name, op("expire", at=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()))).json["version"]
+    version = node.write(name, op("expire", at=at or next_second())).json["version"]
     return wait_for("the announcement", lambda: [
         one for one in get(node, "/events/" + name)["events"] if one["version"] > version], 30)[0]["eventId"]
 
@@ -417,6 +422,17 @@ class TwoRegions(unittest.TestCase):
             self.us.write(name, assign("/guest", "cy"))
             self.heal()
             self.assertNotIn("expired", get(self.eu, past_of(self.eu, name, late)), name)
+
+    def test_a_late_report_of_the_successors_time_is_a_duplicate(self):
+        """An announcement identifies an expiry by its time (include/globalstate/expiry.h)."""
+        name = "match/same-time"
+        self.create_and_cut(name)
+        announce(self.eu, name)
+        self.eu.write(name, assign("/host", "bob"))
+        at = next_second()
+        reports = [announce(node, name, at) for node in self.cluster]
+        self.heal()
+        self.assertEqual([final_state(self.eu, name, report) for report in reports], [{"host": "bob"}] * 2)
 
     def test_an_event_without_an_effect_hides_no_revival(self):
         name = "match/left"
