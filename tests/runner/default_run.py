@@ -8,9 +8,9 @@ FEATURES = {
     "Game rules in the database": ["timers", "rpg_rules"],
     "Safe releases of rules": ["revisions", "data_tables", "dev_controls"],
     "Data types for games": ["page_api", "ladders", "logs_and_seasons", "mailboxes", "index", "expiry_together"],
-    "Causal consistency and atomic events": ["causal", "requests"],
+    "Causal consistency and atomic events": ["causal", "requests", "api_model_regressions"],
     "Protection against duplication": ["retries", "bounded_counters", "once"],
-    "Local play": ["local_play"],
+    "Local play": ["local_play", "visits"],
     "Direct player access": ["page_players", "players", "player_ids", "openapi_players", "standby_provider"],
     "Signed history": ["history", "rollback", "audit", "store_commands"],
     "Personal data": ["page_personal-data", "erasure", "privacy"],
@@ -33,7 +33,7 @@ CONVENTIONS = {"arrows", "layers", "cycles", "crdt_example", "reference", "versi
 # The other suites run whole, except for the tests that depend on speed, and the longest searches, transcripts and
 # comparisons.
 OMITTED = {"json", "wake", "postgres_server", "exhaustive_list", "exhaustive_set_aw", "exhaustive_set_rw",
-           "audit_layouts", "compact_events", "ranking", "transcript-members_many", "store_lacking", "segments"}
+           "audit_layouts", "compact_events", "ranking", "transcript-members_many"}
 # Of the store tests that run again in the compact layout, the default run has only these.
 COMPACT = {"store_conformance_compact", "store_rewrite_compact"}
 
