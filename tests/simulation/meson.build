@@ -1,15 +1,15 @@
 # Whole clusters in virtual time. `simulate --seeds N --first S` runs more; a failing seed is printed.
-tally = files('floors.c', 'tally.c')
 simulation = static_library('simulation', files(
   'apart.c', 'byzantine.c', 'catch_up.c', 'chain.c', 'chain_players.c', 'chain_trust.c', 'checks.c', 'clients.c', 'clocks.c', 'clones.c', 'closings.c', 'cold.c', 'decisions.c', 'dials.c', 'disk.c', 'drains.c', 'events.c', 'faults.c', 'forker.c', 'forms.c', 'grants.c', 'homes.c', 'homes_model.c', 'keeps.c', 'kill_points.c',
   'items.c', 'launches.c', 'losses.c', 'members.c', 'network.c', 'operator.c', 'options.c', 'refusals.c', 'stored_in.c',
-  'nodes.c', 'once.c', 'requests.c', 'rewinds.c', 'rights.c', 'rows.c', 'rules.c', 'snapshot.c', 'standbys.c', 'story.c', 'truncation.c', 'verify.c', 'versions.c', 'volatiles.c', 'witness.c', 'world.c', '../../node/store/log/base.c',
-  '../../node/store/log/truncate.c',
-  'log_reader.c', 'verdicts.c', 'verdicts_model.c', '../../node/store/index/version_list.c',
-  '../../node/store/index/aggregate_log.c', '../../node/store/index/published_ops.c',
+  'nodes.c', 'once.c', 'requests.c', 'rewinds.c', 'rights.c', 'rows.c', 'rules.c', 'snapshot.c', 'standbys.c', 'story.c', 'truncation.c', 'verify.c', 'versions.c', 'volatiles.c', 'witness.c', 'world.c',
+  'log_reader.c', 'verdicts.c', 'verdicts_model.c',
   'isolation_checks.c', 'known_signatures.c', 'outages.c', 'suspension_checks.c', 'suspension_play.c', 'suspensions.c', 'workers.c',
+  'floors.c', 'return_history.c', 'rollbacks.c', 'sessions.c', 'tally.c',
   ),
-  tally,
+  objects: store_lib.extract_objects(
+    'index/aggregate_log.c', 'index/published_ops.c', 'index/version_list.c', 'log/base.c', 'log/truncate.c',
+  ),
   dependencies: [core, script, verdicts, test_batches, math],
   include_directories: root_include,
 )
@@ -133,7 +133,7 @@ test('simulation-home-scenes', executable(
   files('test_homes.c'),
   link_with: simulation,
   dependencies: [core, test_batches, cmocka],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 ), suite: 'simulation', timeout: 60)
 
 test('simulation-relay-scenes', executable(
@@ -141,7 +141,7 @@ test('simulation-relay-scenes', executable(
   files('test_relays.c'),
   link_with: simulation,
   dependencies: [core, test_batches, cmocka],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 ), suite: 'simulation', timeout: 120)
 
 test('simulation-suspension-scenes', executable(
@@ -149,7 +149,7 @@ test('simulation-suspension-scenes', executable(
   files('test_suspensions.c'),
   link_with: simulation,
   dependencies: [core, script, test_batches, cmocka],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 ), suite: 'simulation', timeout: 120)
 
 test('simulation-planned-closings', executable(
@@ -157,7 +157,7 @@ test('simulation-planned-closings', executable(
   files('test_planned_closings.c'),
   link_with: simulation,
   dependencies: [core, script, test_batches, cmocka],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 ), suite: 'simulation', timeout: 120)
 
 cheap_signatures = declare_dependency(sources: files('cheap_signatures.c'),
@@ -168,15 +168,15 @@ test('simulation-replacements', executable(
   files('test_replacements.c'),
   link_with: simulation,
   dependencies: [cheap_signatures, core, script, test_batches],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 ), args: ['--first', '1', '--seeds', '40'], suite: 'simulation', timeout: 600)
 
 test_return_law = executable(
   'test_return_law',
-  files('return_history.c', 'return_outcome.c', 'rollbacks.c', 'sessions.c', 'test_return_law.c'),
+  files('return_outcome.c', 'test_return_law.c'),
   link_with: simulation,
   dependencies: [cheap_signatures, core, runtime, verdicts, test_batches, cmocka],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 )
 test('simulation-return-law', test_return_law, args: ['--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
 # Only a run that begins at seed 1 repeats the histories that have failed, and the runner gives the test above other seeds.
@@ -184,10 +184,10 @@ test('simulation-return-law-regressions', test_return_law, args: ['--first', '1'
 
 test_expiry_law = executable(
   'test_expiry_law',
-  files('expiry_observers.c', 'lobbies.c', 'return_history.c', 'sessions.c', 'test_expiry_law.c'),
+  files('expiry_observers.c', 'lobbies.c', 'test_expiry_law.c'),
   link_with: simulation,
   dependencies: [cheap_signatures, core, verdicts, test_batches, cmocka],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 )
 test('simulation-expiry-law', test_expiry_law, args: ['--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 600)
 test('simulation-reuse-before-a-paused-merge', test_expiry_law, args: ['--first', '1200562', '--seeds', '1'], suite: 'simulation', timeout: 60)
@@ -199,7 +199,7 @@ test('simulation-failure-scenes', executable(
   files('test_failures.c'),
   link_with: simulation,
   dependencies: [core, script, test_batches, cmocka],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 ), suite: 'simulation', timeout: 120)
 
 test('simulation-congestion-scenes', executable(
@@ -207,7 +207,7 @@ test('simulation-congestion-scenes', executable(
   files('test_congestion.c'),
   link_with: simulation,
   dependencies: [core, script, test_batches, cmocka],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 ), suite: 'simulation', timeout: 120)
 
 test('simulation-drain-scenes', executable(
@@ -215,72 +215,72 @@ test('simulation-drain-scenes', executable(
   files('test_drains.c'),
   link_with: simulation,
   dependencies: [core, test_batches, cmocka],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 ), suite: 'simulation', timeout: 120)
 
 test('simulation-tally', executable(
   'test_tally',
   files('test_tally.c'),
-  tally,
+  link_with: simulation,
   dependencies: [cmocka, math],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 ), suite: 'simulation', timeout: 60)
 
 test('simulation-expiry', executable(
   'test_expiry',
-  files('rollbacks.c', 'sessions.c', 'test_expiry.c'),
+  files('test_expiry.c'),
   link_args: ['-Wl,--wrap=gs_joining_has_others'],
   link_with: simulation,
   dependencies: [core, verdicts, test_batches, cmocka],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 ), suite: 'simulation', timeout: 120)
 
 test('simulation-expiry-rollbacks', executable(
   'test_expiry_rollbacks',
-  files('rollbacks.c', 'sessions.c', 'test_expiry_rollbacks.c'),
+  files('test_expiry_rollbacks.c'),
   link_with: simulation,
   dependencies: [core, verdicts, test_batches, cmocka],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 ), suite: 'simulation', timeout: 60)
 
 test('simulation-timers', executable(
   'test_timers',
-  files('sessions.c', 'test_timers.c'),
+  files('test_timers.c'),
   link_with: simulation,
   dependencies: [core, script, test_batches, cmocka],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 ), args: ['--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 1200)
 
 test('simulation-splits', executable(
   'test_splits',
-  files('sessions.c', 'split_clients.c', 'split_feed.c', 'split_model.c', 'splits.c', 'test_splits.c'),
+  files('split_clients.c', 'split_feed.c', 'split_model.c', 'splits.c', 'test_splits.c'),
   link_with: simulation,
   dependencies: [core, script, service, runtime, test_batches, cmocka],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 ), args: ['--first', '1', '--seeds', '12'], suite: 'simulation', timeout: 1200)
 
 test('simulation-logs', executable(
   'test_logs',
-  files('sessions.c', 'test_logs.c'),
+  files('test_logs.c'),
   link_with: simulation,
   dependencies: [core, test_batches, cmocka],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 ), suite: 'simulation', timeout: 120)
 
 test('simulation-erasure', executable(
   'test_erasure',
-  files('rollbacks.c', 'sessions.c', 'test_erasure.c'),
+  files('test_erasure.c'),
   link_with: simulation,
   dependencies: [core, verdicts, test_batches, cmocka],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 ), suite: 'simulation', timeout: 600)
 
 test('simulation-turns', executable(
   'test_turns',
-  files('rollbacks.c', 'sessions.c', 'test_turns.c'),
+  files('test_turns.c'),
   link_with: simulation,
   dependencies: [core, verdicts, test_batches, cmocka],
-  include_directories: root_include,
+  kwargs: unoptimized_test,
 ), suite: 'simulation', timeout: 300)
 
 # Scenarios, a file each.

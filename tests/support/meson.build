@@ -15,11 +15,20 @@ test_batches = declare_dependency(
 )
 
 # A gateway that steps a core by itself, for tests of the service.
-fake_gateway = declare_dependency(
-  sources: files('fake_gateway.c', 'fake_quarantine.c', '../../node/runtime/gateway/action_list.c', '../../node/runtime/gateway/bans.c', '../../node/runtime/gateway/causal_gate.c', '../../node/runtime/gateway/cursor.c', '../../node/runtime/gateway/followed.c', '../../node/runtime/gateway/merged_tokens.c', '../../node/runtime/gateway/news.c', '../../node/runtime/gateway/signal.c', '../../node/runtime/gateway/public_types.c', '../../node/runtime/gateway/renames.c', '../../node/runtime/lease/fitness.c', '../../node/runtime/lease/lease.c', '../../node/runtime/recovery/shard_settings.c', '../../node/runtime/lease/policy.c', '../../node/runtime/config/url.c', '../../node/runtime/health/findings.c', '../../node/runtime/jobs/key_fetcher.c', '../../node/runtime/jobs/key_source.c', '../../node/runtime/jobs/saved_keys.c'),
+fake_gateway_needs = [system, service, core, script, test_batches, curl, sodium, threads]
+fake_gateway_lib = static_library(
+  'gs_fake_gateway',
+  files('fake_gateway.c', 'fake_quarantine.c'),
+  objects: runtime_lib.extract_objects(
+    'config/url.c', 'gateway/action_list.c', 'gateway/bans.c', 'gateway/causal_gate.c', 'gateway/cursor.c',
+    'gateway/followed.c', 'gateway/merged_tokens.c', 'gateway/news.c', 'gateway/public_types.c',
+    'gateway/renames.c', 'gateway/signal.c', 'health/findings.c', 'jobs/key_fetcher.c', 'jobs/key_source.c',
+    'jobs/saved_keys.c', 'lease/fitness.c', 'lease/lease.c', 'lease/policy.c', 'recovery/shard_settings.c',
+  ),
   include_directories: root_include,
-  dependencies: [system, service, core, script, test_batches, curl, sodium, threads],
+  dependencies: fake_gateway_needs,
 )
+fake_gateway = declare_dependency(link_with: fake_gateway_lib, include_directories: root_include, dependencies: fake_gateway_needs)
 
 # The HTTP server in front of it: what tests/integration/fronts/test_http.py talks to.
 http_test_server = executable('http_test_server', files('http_server.c'), dependencies: [http, fake_gateway])
