@@ -1,6 +1,7 @@
 #include "store_fixture.h"
 
 #include "node/store/layout.h"
+#include "node/store/postgres/impl.h"
 #include "node/store/segments.h"
 
 #include <ftw.h>
@@ -35,25 +36,53 @@ void test_sql(const char *url, const char *sql, char *ret_answer, size_t size) {
     PQfinish(conn);
 }
 
-/* A database of its own on the server that tests/support/postgres.py has started. */
+/* Creates a database on the server that tests/support/postgres.py has started. */
+static void create_database(const char *server, const char *name, const char *template, char *ret_url, size_t size) {
+    static const char path[] = "///postgres?";
+    const char *at = strstr(server, path);
+    char sql[100];
+    char answer[8];
+    TEST_REQUIRE(at != NULL);
+    (void)snprintf(sql, sizeof sql, "CREATE DATABASE %s TEMPLATE %s", name, template);
+    (void)snprintf(ret_url, size, "%.*s///%s?%s", (int)(at - server), server, name, at + sizeof path - 1);
+    test_sql(server, sql, answer, sizeof answer);
+}
+
+/* Unless it exists, creates a database that has the schema of the chosen layout and that no store has opened. */
+static void ensure_template(const char *server, const char *name) {
+    struct gs_pg_link link = {0};
+    char sql[100];
+    char url[256];
+    char answer[8];
+    (void)snprintf(sql, sizeof sql, "SELECT 1 FROM pg_database WHERE datname = '%s'", name);
+    test_sql(server, sql, answer, sizeof answer);
+    if (answer[0] == '\0') {
+        create_database(server, name, "template1", url, sizeof url);
+        int error = gs_pg_link_open(&link, url, "template");
+        error = error != 0 ? error : gs_pg_session_check(&link);
+        error = error != 0 ? error : gs_pg_migrate(&link);
+        test_require(error == 0, link.trouble, __FILE__, __LINE__);
+        gs_pg_link_close(&link);
+    }
+}
+
+/* The first store of a program migrates an empty database. The others get a copy of the schema, which is faster. */
 static void make_database(struct store_fixture *fixture) {
     static int number;
-    static const char name[] = "///postgres?";
-    const char *url = getenv("TEST_POSTGRES_URL");
-    if (url == NULL) {
+    const char *server = getenv("TEST_POSTGRES_URL");
+    char template[32] = "template1";
+    char name[32];
+    if (server == NULL) {
         (void)fprintf(stderr, "run this through tests/support/postgres.py, which starts a server\n");
     }
-    TEST_REQUIRE(url != NULL);
-    const char *at = strstr(url, name);
-    TEST_REQUIRE(at != NULL);
-    char sql[64];
-    char answer[8];
-    number++;
+    TEST_REQUIRE(server != NULL);
     gs_layout_choose(getenv("TEST_SQL_LAYOUT"));
-    (void)snprintf(sql, sizeof sql, "CREATE DATABASE store_%d", number);
-    (void)snprintf(fixture->url, sizeof fixture->url, "%.*s///store_%d?%s", (int)(at - url), url, number,
-                   at + sizeof name - 1);
-    test_sql(url, sql, answer, sizeof answer);
+    if (++number > 1) {
+        (void)snprintf(template, sizeof template, "template_%s", gs_layout_chosen());
+        ensure_template(server, template);
+    }
+    (void)snprintf(name, sizeof name, "store_%d", number);
+    create_database(server, name, template, fixture->url, sizeof fixture->url);
 }
 
 struct store_fixture *store_fixture_new(const char *engine) {
