@@ -10,7 +10,7 @@ FEATURES = {
     "Data types for games": ["page_api", "ladders", "logs_and_seasons", "mailboxes", "index", "expiry_together"],
     "Causal consistency and atomic events": ["causal", "requests", "api_model_regressions"],
     "Protection against duplication": ["retries", "bounded_counters", "once"],
-    "Local play": ["local_play", "visits"],
+    "Local play": ["local_play"],
     "Direct player access": ["page_players", "players", "player_ids", "openapi_players", "standby_provider"],
     "Signed history": ["history", "rollback", "audit", "store_commands"],
     "Personal data": ["page_personal-data", "erasure", "privacy"],

@@ -11,7 +11,7 @@ from .record import Test
 
 # Each budget is for the machine on which its times were recorded (README.md). That of the default run leaves time for
 # installing packages and for waits. That of the rest excludes the parts that take turns, and may only shrink.
-CPU_BUDGETS_S = {"default": 600, "rest": 3635}
+CPU_BUDGETS_S = {"default": 600, "rest": 3630}
 USUAL_CPU_SHARE = 0.25  # of a core, for a cluster test that takes one slot
 LOAD_MIN, LOAD_MAX = 0.5, 2
 SANITIZED_FACTOR = 2
