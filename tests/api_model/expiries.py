@@ -1,5 +1,7 @@
 """An expiry in separated regions only hides the aggregate, unless a write reuses its id (docs/expiry.md).
 `World.expire` always records a deletion, and `reconcile` withdraws it when the regions meet."""
+from typing import Any
+
 from outcomes import Difference, Skip, expect
 from schemas import Schema
 from session import Session, Step, seconds
@@ -70,9 +72,11 @@ def expired(session: Session, step: Step) -> None:
         raise Skip("no expiry under the current schema, or the region that writes its events may be unavailable")
     since = world.state_of(key, expiry.saw).expiry.earliest - 0.002
 
+    def history() -> list[Any]:
+        return session.pages("history", region, f"/events/{session.name(key)}?limit=1000", "events")
+
     def written() -> dict[str, int]:
-        items = session.pages("history", region, f"/events/{session.name(key)}?limit=1000", "events")
-        found = {item["eventType"]: item["version"] for item in items
+        found = {item["eventType"]: item["version"] for item in history()
                  if item["eventType"].startswith("gs.expir") and seconds(item["timestamp"]) >= since}
         # An earlier deletion has removed the late writes of a predecessor.
         return {name: version for name, version in found.items()
@@ -84,7 +88,16 @@ def expired(session: Session, step: Step) -> None:
                        lambda: wanted <= written().keys())
     if schema.has_homes or world.is_unacknowledged(key, region):
         expect("expiry: events", sorted(written()), sorted(wanted), f"{key} in {region}")
-    if world.is_linked:
+    if not world.is_linked:
+        return
+
+    def outcome() -> Any:
         answer = session.get(region, f"/state/{session.name(key)}?atVersion={written()['gs.expired']}")
-        final = {"state": schema.shown(world.state_of(key, expiry.saw).document or {}), "final": True}
-        expect("expiry: final state", answer.json.get("expired"), final, key)
+        return answer.json.get("expired")
+
+    # The removal of a predecessor's late writes can follow the announcement, and has the event type of the deletion.
+    if any(item["eventType"] == "gs.expiry.replaced" for item in history()):
+        session.eventually(lambda: Difference("expiry: the state does not become final", f"{key} in {region}"),
+                           lambda: (outcome() or {}).get("final") is not False)
+    final = {"state": schema.shown(world.state_of(key, expiry.saw).document or {}), "final": True}
+    expect("expiry: final state", outcome(), final, key)
