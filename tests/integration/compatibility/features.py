@@ -567,6 +567,51 @@ class AnnouncedExpiries(Feature):
             test.assertEqual(self.us.write(name + "/over", assign("/round", 2)).json["state"], {"round": 2})
 
 
+class OneKeyForm(Feature):
+    since = "0.8.0"
+    reads = ("/actions/sum_keys",)
+
+    def write(self) -> None:
+        source = action('local t, sum = {["7"] = 1}, 0; t[7] = 5; for _, n in pairs(t) do sum = sum + n end return sum')
+        succeed(self.eu.call("PUT", "/actions/sum_keys", {"source": source, "oneKeyForm": True}))
+
+    def check(self, test: unittest.TestCase) -> None:
+        for node in self.cluster:
+            test.assertEqual(node.call("POST", "/actions/sum_keys", {}).json["result"], 5)
+
+
+class WorkersThatPay(Feature):
+    """Each region has a subscription with `storedIn`, and one pending event."""
+    since = "0.8.0"
+
+    def write(self) -> None:
+        for node in (self.eu, self.us):
+            name = "payouts-" + node.region
+            succeed(node.call("PUT", "/subscriptions/" + name, {"types": [name], "storedIn": 2}))
+            node.write(name + "/ada", increment("/n"), eventType="cash_out")
+
+    def check(self, test: unittest.TestCase) -> None:
+        for node in (self.eu, self.us):
+            queue = "/subscriptions/payouts-" + node.region
+            test.assertEqual(node.call("GET", queue).json["storedIn"], 2)
+            taken = succeed(node.call("POST", queue + "/take", {"waitMs": 10000})).json
+            test.assertEqual([event["eventType"] for event in taken["events"]], ["cash_out"])
+
+
+class ClaimedHomes(Feature):
+    since = "0.8.0"
+    schemas = {"camp": {"writes": "home", "homeFollows": "player"}}
+    reads = ("/state/camp/ada",)
+
+    def write(self) -> None:
+        for node in (self.eu, self.us):
+            node.write("camp/ada", increment("/tents"), headers={**WAIT, "Home": "claim"})
+
+    def check(self, test: unittest.TestCase) -> None:
+        response = self.eu.write("camp/ada", increment("/tents"), headers={**WAIT, "Home": "claim"}).json
+        test.assertEqual((response["state"], response["home"]["region"]), ({"tents": 3}, "eu-west"))
+
+
 def features_of(release: Release, cluster: Cluster) -> list[Feature]:
     return [feature(cluster) for feature in Feature.__subclasses__() if release.is_at_least(feature.since)]
 

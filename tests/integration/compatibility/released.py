@@ -6,7 +6,8 @@
 usage: released.py VERSION GLOBALSTATE      writes tests/data/released/COMMIT/cluster.tar.gz with that release's program
 
 The archive holds `trust`, `expected.json` and for each region its `key`, its `data` directory and, for PostgreSQL, a
-`dump.sql`. No address is in it: nodes that are started from it dial nobody but each other.
+`dump.sql`. No address is in it: nodes that are started from it dial nobody but each other. Since 0.8, the database has
+the compact layout.
 """
 import base64
 import json
@@ -27,6 +28,7 @@ from support.timed_node import FAKETIME_SETTINGS
 REGIONS = ("eu-west", "us-east")
 PLAYERS = ("ada", "bob", "cid", "dot", "eva")
 TYPES = ("player", "guild", "world", "board")
+COMPACT_SINCE = "0.8.0"
 SETTLE_SECONDS = 15  # for the events that nodes write by themselves, such as the positions of subscriptions
 REPEATED = {"aggregateType": "player", "aggregateId": "ada", "eventType": "gift", "data": {"from": "bob"},
             "ops": [{"op": "increment", "path": "/gifts", "by": 1}]}
@@ -131,6 +133,15 @@ def answers(node, more):
     return {path: ask(node, path) for path in paths}
 
 
+def convert(node):
+    """The conversion seals the log, so the archive has sealed segments as well as later rows."""
+    node.stop(signal.SIGTERM)
+    done = node.cluster.run("compact", "--yes", **node.environment())
+    assert done.returncode == 0, done
+    node.start()
+    node.cluster.wait_linked()
+
+
 def make(release, program):
     path = release.folder / "cluster.tar.gz"
     with Postgres() as server, Cluster(program, regions=REGIONS, start=False, GS_ADVERTISE_ADDR="off") as cluster:
@@ -139,6 +150,8 @@ def make(release, program):
         cluster.wait_linked()
         write_players(cluster)
         write_others(cluster)
+        if release.is_at_least(COMPACT_SINCE):
+            convert(cluster["us-east"])
         more = write_features(release, cluster)
         time.sleep(SETTLE_SECONDS)
         cluster.wait_converged()

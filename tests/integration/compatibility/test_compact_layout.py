@@ -9,7 +9,7 @@ import unittest
 
 import test_released
 from features import features_of
-from released import Released, op, patch
+from released import COMPACT_SINCE, Released, op, patch
 from support.cluster import Cluster, wait_for
 from support.postgres import Postgres
 from support.releases import RELEASES
@@ -48,9 +48,10 @@ class ReleasedData(Case):
         rows = self.sql("SELECT to_json(e) FROM event_store e ORDER BY position, event, change")
         return [json.loads(row) for row, in rows]
 
-    def test_every_release_converts_whole(self):
+    def test_every_plain_database_converts_whole(self):
         checks = test_released.ReleasedData()
-        for release in RELEASES:
+        plain = [release for release in RELEASES if not release.is_at_least(COMPACT_SINCE)]
+        for release in plain:
             with self.subTest(release), Released(PROGRAM, self.server, release.commit, start=False) as cluster:
                 before, events = self.contents(("audit_log", "cache_metadata")), self.events()
                 events = test_released.corrected(events, "event_type")  # the conversion renders the rows again
@@ -64,7 +65,7 @@ class ReleasedData(Case):
                 cluster.start()
                 checks.check_answers(cluster)
                 cluster.wait_linked()
-                for feature in features_of(release, cluster) if release == RELEASES[-1] else ():
+                for feature in features_of(release, cluster) if release == plain[-1] else ():
                     feature.check(self)
                 checks.check_writes(cluster)
                 self.assertNotIn("the checkpoint was discarded", cluster[US].log())
