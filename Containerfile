@@ -30,7 +30,7 @@ RUN bash /source/deploy/container/assemble.sh /globalstate /image
 FROM scratch
 COPY --from=files /image/ /
 LABEL org.opencontainers.image.title="Global State" \
-    org.opencontainers.image.version="0.8.0" \
+    org.opencontainers.image.version="0.9.0" \
     org.opencontainers.image.description="Multi-region replicated store for game state"
 # A published port cannot reach the loopback address that --dev uses by default. On this address, --dev requires tokens.
 ENV PATH=/usr/bin SERVER_ADDR=:8087 GS_DATA_DIR=/data

@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.16)
-project(globalstate-client VERSION 0.8.0 LANGUAGES C)
+project(globalstate-client VERSION 0.9.0 LANGUAGES C)
 include(CMakePackageConfigHelpers)
 include(GNUInstallDirs)
 

@@ -1,6 +1,6 @@
 project(
   'globalstate-client', 'c',
-  version: '0.8.0',
+  version: '0.9.0',
   meson_version: '>=1.0.0',
   default_options: ['c_std=c11', 'warning_level=2', 'buildtype=debugoptimized'],
 )

@@ -19,7 +19,7 @@
 
 enum gs_form {
     GS_FORM_BASE = 0,              /* needs no gate */
-    GS_FORM_OLDEST_PEER = 33,      /* the level of the previous release */
+    GS_FORM_OLDEST_PEER = 34,      /* the level of the previous release */
     GS_FORM_MAJORITIES = 34,       /* a majority agrees on the first membership: node/core/peers/joining.h */
     GS_FORM_ONE_KEY_FORM = 34,     /* the member `oneKeyForm` of an action */
     GS_FORM_STORED_IN = 34,        /* the setting `storedIn` of a subscription */
@@ -29,7 +29,7 @@ enum gs_form {
 };
 
 /* The release that has GS_FORM_OLDEST_PEER, for messages. */
-#define GS_OLDEST_PEER_NAME "0.7"
+#define GS_OLDEST_PEER_NAME "0.8"
 
 struct gs_core;
 struct gs_event;
