@@ -15,7 +15,6 @@ crdt_lib = static_library(
     'aggregate/inverse.c',
     'aggregate/inverse_names.c',
     'aggregate/locate.c',
-    'aggregate/log_downgrade.c',
     'aggregate/merges.c',
     'aggregate/outline.c',
     'aggregate/pick.c',

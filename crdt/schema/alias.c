@@ -33,10 +33,6 @@ int gs_schema_resolve_path(const struct gs_schema *schema, const struct gs_aggre
     return 0;
 }
 
-int gs_schema_store_path(const struct gs_schema *schema, struct gs_arena *arena, struct gs_path *path) {
-    return gs_schema_resolve_path(schema, NULL, arena, path);
-}
-
 int gs_schema_store_ops(const struct gs_schema *schema, const struct gs_aggregate *aggregate, struct gs_arena *arena,
                         const struct gs_op **ops, uint32_t count) {
     if (!has_renames(schema) || count == 0) {

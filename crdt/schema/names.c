@@ -138,7 +138,6 @@ static int bind_field(const struct gs_schema *schema, struct gs_arena *arena, st
     field->rename = gs_schema_rename(schema, field->declared);
     names[0] = field->rename ? field->rename->stored : field->declared;
     field->path.names = names;
-    field->alias = field->was.bytes ? field->declared : (struct gs_slice){0};
     return 0;
 }
 
@@ -181,7 +180,6 @@ int gs_schema_inherit(struct gs_schema *schema, struct gs_slice links, struct gs
     }
     for (uint32_t i = 0; i < schema->count && error == 0; i++) {
         error = bind_field(&bound, arena, &fields[i]);
-        bound.has_aliases = bound.has_aliases || fields[i].alias.length > 0;
     }
     if (error == 0) {
         qsort(fields, schema->count, sizeof(*fields), compare_fields);

@@ -11,7 +11,6 @@
 #include <globalstate/json_document.h>
 
 enum {
-    FEATURE_LEVEL = 15,    /* of release 0.3 */
     ENTRY_MEMBERS = 6,     /* of the encoding of an appended record */
     REVISION_MEMBERS = 10, /* of any other record */
     TRIM_MAX = 4096        /* entries that one append supersedes beyond the number of its own */
@@ -399,7 +398,6 @@ static bool is_current(const union gs_store *now, const union gs_store *seen, co
 const struct gs_type_ops gs_type_log = {
     .name = "log",
     .traits = GS_TRAIT_ELEMENTS | GS_TRAIT_COLLECTION | GS_TRAIT_SETTABLE | GS_TRAIT_INDEXABLE,
-    .feature_level = FEATURE_LEVEL,
     .takes = "an array",
     .count = count_visible,
     .clears = GS_CLEARS_DOTS,

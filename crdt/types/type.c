@@ -23,11 +23,6 @@ bool gs_type_has(int type, uint32_t traits) {
     return ops && (ops->traits & traits) != 0;
 }
 
-uint32_t gs_type_feature_level(int type) {
-    const struct gs_type_ops *ops = gs_type_find(type);
-    return ops ? ops->feature_level : 0;
-}
-
 bool gs_type_has_presence(int type) {
     const struct gs_type_ops *ops = gs_type_find(type);
     return ops && (!ops->first || ops->clears == GS_CLEARS_PRESENCE);

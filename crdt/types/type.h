@@ -246,8 +246,6 @@ struct gs_type_entries {
 struct gs_type_ops {
     const char *name;
     uint32_t traits; /* enum gs_type_trait */
-    /* The lowest feature level that can read the type (enum gs_form in node/core/peers/forms.h). 0: all versions. */
-    uint32_t feature_level;
     /* Why a path cannot continue into a field, as the end of an error message. Optional: it continues into the value.
      */
     const char *opaque;

@@ -31,8 +31,7 @@ typedef void gs_done_callback(void *context, int error, const struct gs_reply *r
 /* Zero-initialize this structure. Only `regions` is required. */
 struct gs_async_options {
     const char *const *regions; /* HTTP URLs, nearest first, ending with NULL */
-    /* One WebSocket URL for each region. NULL, or a NULL element, selects the region's URL followed by /stream. Only a
-     * node before release 0.4 needs another address. */
+    /* One WebSocket URL for each region. NULL, or a NULL element, selects the region's URL followed by /stream. */
     const char *const *streams;
     const char *token;
     /* Called shortly before the token expires, and after a 401. Call gs_async_set_token, now or later. Return true if

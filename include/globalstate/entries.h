@@ -63,11 +63,4 @@ int gs_aggregate_write_entries(const struct gs_aggregate *aggregate, const struc
                                const struct gs_path *path, const struct gs_entries_wanted *wanted,
                                struct gs_buffer *out, struct gs_problem *problem);
 
-/* True if the delta has changes that store the ids of log entries, which version 0.3 cannot read. */
-bool gs_delta_has_entry_ids(const struct gs_delta *delta);
-/* Rewrites the changes that store ids of log entries, which release 0.3 cannot read. The new changes are allocated in
- * `arena`, and give `aggregate` the same values. The affected entries, and others with the same timestamp, get new ids.
- * The delta must have been prepared against `aggregate`. Returns 0, GS_ETOOBIG or GS_ENOMEM. */
-int gs_delta_drop_entry_ids(struct gs_delta *delta, const struct gs_aggregate *aggregate, struct gs_arena *arena);
-
 #endif

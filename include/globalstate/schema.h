@@ -57,7 +57,6 @@ struct gs_schema_field {
     int64_t gain_by;             /* counters: at most so much more … */
     uint32_t gain_seconds;       /* … within so many seconds; 0: any */
     bool index;                  /* aggregates are to be found by it; it is for who keeps them to do so */
-    struct gs_slice alias;       /* output only: `declared` if the field has a `was`, otherwise empty */
     uint32_t max_bytes;          /* as JSON: of a register, of each element, or of a whole map; 0: any */
     bool first_wins_ties;        /* leaderboard: scores record when they were reached */
     bool has_integer_keys;       /* map: the names of new members must be integers (map_keys.h) */
@@ -70,7 +69,6 @@ struct gs_schema {
     bool inherits_names;                  /* some field is stored under a name that the document does not give it */
     uint32_t rename_count;
     const struct gs_rename *renames; /* borrowed */
-    bool has_aliases;                /* output only: some field has an `alias` */
 };
 
 /* What the schema (which may be NULL) says of `path`, under any of its names, or NULL. */
@@ -118,13 +116,6 @@ int gs_schema_resolve_path(const struct gs_schema *schema, const struct gs_aggre
                            struct gs_path *path);
 int gs_schema_store_ops(const struct gs_schema *schema, const struct gs_aggregate *aggregate, struct gs_arena *arena,
                         const struct gs_op **ops, uint32_t count);
-/* The forms without an aggregate, which always translate to the stored name. gs_schema_store_ops takes four arguments
- * or five, so an argument that contains a comma outside parentheses must be put in parentheses. */
-int gs_schema_store_path(const struct gs_schema *schema, struct gs_arena *arena, struct gs_path *path);
-#define GS_SCHEMA_STORE_OPS_4(schema, arena, ops, count) (gs_schema_store_ops)(schema, NULL, arena, ops, count)
-#define GS_SCHEMA_SIXTH(a, b, c, d, e, sixth, ...) sixth
-#define gs_schema_store_ops(...) \
-    GS_SCHEMA_SIXTH(__VA_ARGS__, (gs_schema_store_ops), GS_SCHEMA_STORE_OPS_4, 0)(__VA_ARGS__)
 /* The same of a document, whose writer has read `seen`: of a field that it has under several names, the one that was
  * changed counts. GS_EINVAL if two were, to different values. */
 int gs_schema_store_document(const struct gs_schema *schema, const struct gs_aggregate *seen, struct gs_arena *arena,

@@ -31,9 +31,6 @@ enum gs_type_trait {
 /* True if `type` has at least one of `traits`. False if there is no such type. */
 bool gs_type_has(int type, uint32_t traits);
 
-/* The lowest feature level that a node must support to read fields of `type`. 0: every version can read them. */
-uint32_t gs_type_feature_level(int type);
-
 /* The type of the field that `change` writes or creates. 0 if the change applies to any type, as an unset does. */
 int gs_change_type(const struct gs_change *change);
 

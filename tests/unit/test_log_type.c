@@ -217,34 +217,6 @@ static void test_a_deletion_wins_in_any_order(void **state) {
     gs_arena_close(&arena);
 }
 
-/* Each delta loses its ids, and still leads to the same values. */
-static void test_changes_for_an_older_version(void **state) {
-    (void)state;
-    static const char *const edits[][2] = {{"[1,7,3,4]", "{'chat':[1,7,3,4]}"}, {"[8,3]", "{'chat':[8,3]}"}};
-    struct gs_arena arena = {0};
-    struct replica a = replica_new(1);
-    replica_write(&a, 1, "[{'op':'append','path':'/chat','values':[1,2,3],'keep':3}]", &arena);
-    replica_write(&a, 2, "[{'op':'append','path':'/chat','value':4}]", &arena);
-    struct gs_aggregate *past = gs_aggregate_clone(a.state, NULL);
-    for (uint64_t i = 0; i < 3; i++) {
-        const struct gs_stamp stamp = {.origin = a.origin, .seq = 3 + i, .clock = 3 + i};
-        struct gs_op set = {.kind = GS_OP_SET, .path = path, .value = value_of(&arena, edits[i % 2][0])};
-        struct gs_op *ops = &set;
-        uint32_t count = 1;
-        struct gs_delta delta;
-        assert_int_equal(i < 2 ? 0 : gs_aggregate_inverse(a.state, past, &arena, &ops, &count, NULL), 0);
-        assert_int_equal(gs_aggregate_prepare(a.state, ops, count, &stamp, "", &arena, &delta, NULL), 0);
-        assert_true(gs_delta_has_entry_ids(&delta));
-        assert_int_equal(gs_delta_drop_entry_ids(&delta, a.state, &arena), 0);
-        assert_false(gs_delta_has_entry_ids(&delta));
-        assert_int_equal(gs_aggregate_apply(a.state, &delta), 0);
-        assert_json(a.state, i < 2 ? edits[i][1] : "{'chat':[1,2,3,4]}");
-    }
-    gs_aggregate_free(past);
-    gs_aggregate_free(a.state);
-    gs_arena_close(&arena);
-}
-
 #define DECODE(type, payload) decode_field(type, payload, sizeof(payload) - 1)
 #define ENTRY(index, clock) "\x96\x00\x01" index clock "\x00\xc0"
 
@@ -268,7 +240,6 @@ int main(void) {
         cmocka_unit_test(test_any_allocation_may_fail),
         cmocka_unit_test(test_a_set_writes_only_what_differs),
         cmocka_unit_test(test_a_deletion_wins_in_any_order),
-        cmocka_unit_test(test_changes_for_an_older_version),
         cmocka_unit_test(test_malformed_states_are_rejected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -135,16 +135,12 @@ static void test_calls_without_an_aggregate_use_the_stored_name(void **state) {
     const struct gs_slice coins = gs_slice_make("coins", 5);
     struct gs_path path = {.depth = 1, .names = &coins};
     const struct gs_op op = {.path = path};
-    const struct gs_op *four = &op;
-    const struct gs_op *five = &op;
+    const struct gs_op *ops = &op;
     (void)state;
-    assert_int_equal(gs_schema_store_ops(&schema, &arena, &four, 1), 0);
-    assert_int_equal(gs_schema_store_ops(&schema, NULL, &arena, &five, 1), 0);
-    assert_int_equal(gs_schema_store_path(&schema, &arena, &path), 0);
-    assert_true(gs_slice_is(four->path.names[0], "gold") && gs_slice_is(five->path.names[0], "gold"));
+    assert_int_equal(gs_schema_store_ops(&schema, NULL, &arena, &ops, 1), 0);
+    assert_int_equal(gs_schema_resolve_path(&schema, NULL, &arena, &path), 0);
+    assert_true(gs_slice_is(ops->path.names[0], "gold"));
     assert_true(gs_slice_is(path.names[0], "gold"));
-    assert_true(schema.has_aliases && gs_slice_is(schema.fields[0].alias, "coins"));
-    assert_false(read_schema(PLAIN("gold"), (struct gs_slice){0}, &arena).has_aliases);
     gs_arena_close(&arena);
 }
 

@@ -1,6 +1,5 @@
 /* The table entries of all field types, including future ones, are consistent with their traits. */
 #include "crdt/types/type.h"
-#include "node/core/peers/forms.h"
 
 #include <globalstate/json.h>
 #include <globalstate/schema.h>
@@ -20,11 +19,7 @@ static void test_traits_agree_with_the_entry(void **state) {
         assert_true(!gs_type_has(type, GS_TRAIT_INTEGER | GS_TRAIT_GAIN_RULE) || gs_type_has(type, GS_TRAIT_NUMERIC));
         assert_true(!gs_type_has(type, GS_TRAIT_LIMIT_RULES) ||
                     gs_type_has(type, GS_TRAIT_NUMERIC | GS_TRAIT_ANY_VALUE));
-        /* Version 0.1 reads the types up to the register. Every later type has a level. */
-        assert_int_equal(gs_type_feature_level(type) == GS_FORM_BASE, type <= GS_TYPE_REGISTER);
-        assert_true(gs_type_feature_level(type) <= GS_FORM_NEWEST);
     }
-    assert_int_equal(gs_type_feature_level(GS_TYPE_LOG), 15);
     assert_false(gs_type_has(0, UINT32_MAX));
     assert_false(gs_type_has(-1, UINT32_MAX));
     assert_false(gs_type_has(GS_TYPE_COUNT, UINT32_MAX));
