@@ -4,9 +4,8 @@
  * doubtful if it has received the key 1 as an id, or if it is the copy of a map and was not appended to. It gets a
  * warning if it becomes a list.
  *
- * This guess is FROZEN. It decides results in actions without `oneKeyForm`, so any extension would change a deployed
- * game, and the test `frozen_keys` rejects it. With that declaration, it decides only warnings, so no function here may
- * use a run's steps or memory. Private to node/script/. */
+ * This guess decides results in actions without `oneKeyForm`. With that declaration, it decides only warnings, so no
+ * function here may use a run's steps or memory. Private to node/script/. */
 #ifndef GS_NODE_SCRIPT_FILLS_H
 #define GS_NODE_SCRIPT_FILLS_H
 

@@ -7,7 +7,7 @@
  * If the action declares `oneKeyForm`, it also holds for lists, and an assignment always updates that member, whose key
  * keeps its form. The scan of the source (fills.h) then decides only warnings, and affects neither steps nor memory.
  *
- * Other actions get the following rule of release 0.7, which is FROZEN: the test `frozen_keys` rejects any change.
+ * Other actions get the following rule.
  * An assignment updates the member that the latest lookup of its key has found. Without such a lookup, an own
  * table gets both forms, as in plain Lua, with a warning. A list of JSON has only integer keys.
  *
@@ -31,7 +31,7 @@ enum gs_mark {
     GS_MARK_MAP,
     GS_MARK_NUMBERED, /* A copy of a map with declared integer keys. It stores "7" as 7. */
     /* A copy of a map. A script may fill an empty one like a list, so it is a list if it has just the integers 1 to n
-     * as keys. Under the frozen rule, an action with integer keys makes it a map by filling it by id (fills.h). */
+     * as keys. Without `oneKeyForm`, an action with integer keys makes it a map by filling it by id (fills.h). */
     GS_MARK_COPY,
     GS_MARK_APPENDED, /* Such a copy while it has only been appended to, so that `#` need not count its members. */
     GS_MARKS

@@ -1,4 +1,4 @@
-/* The frozen rule of keys.h for the own tables of an action that does not declare `oneKeyForm`. */
+/* The rule of keys.h for the own tables of an action that does not declare `oneKeyForm`. */
 #include "node/script/context.h"
 #include "node/script/diagnostics.h"
 #include "node/script/fills.h"

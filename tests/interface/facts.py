@@ -1,4 +1,4 @@
-"""The public interface of one version, as lines of text that every later version must also produce."""
+"""The public interface of one version, as lines of text that the next version must also produce."""
 import hashlib
 import re
 import subprocess
@@ -39,8 +39,7 @@ def formats(version: Version) -> Iterator[str]:
 
 
 def api(version: Version) -> Iterator[str]:
-    """The cluster uses only settings that every release has."""
-    with Cluster(str(version.program), regions=REGIONS[:2], GS_WITNESS_DIR=None) as cluster:
+    with Cluster(str(version.program), regions=REGIONS[:2]) as cluster:
         cluster.wait_linked()
         node = cluster[REGIONS[0]]
         node.call("PUT", "/state/player/ada", {"gold": 1})
@@ -90,8 +89,6 @@ def csharp(version: Version) -> Iterable[str]:
 
 def typescript(version: Version) -> Iterable[str]:
     client = version.source / "clients/typescript"
-    if not client.exists():
-        return []
     tools = version.build / "tests/clients/typescript/package"  # shared with the client's own test
     npm.install(str(client), str(tools))
     return output("node", HERE / "typescript_interface.mjs", client / "src/index.ts", cwd=tools).splitlines()

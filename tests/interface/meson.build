@@ -1,6 +1,6 @@
 if get_option('b_sanitize') == 'none'
   interface_args = [files('test_interface.py'), globalstate_exe, meson.project_build_root()]
-  test('version', python3, args: interface_args + ['Number', 'Interface.test_formats'], suite: 'tidy', timeout: 120)
+  test('version', python3, args: interface_args + ['Number', 'Removals', 'Interface.test_formats'], suite: 'tidy', timeout: 120)
   test('interface', python3, args: interface_args + ['Interface.test_api', 'Interface.test_command_line'],
     suite: 'integration', timeout: 120)
   foreach language, tool : {'c': 'clang', 'go': 'go', 'csharp': 'mcs', 'typescript': 'npm'}

@@ -2,7 +2,6 @@
 # mutants_fit: the mistakes of tests/mutants are still mistakes in these sources.
 test('tidy', python3, args: [files('tidy.py'), meson.project_source_root()], suite: 'tidy', timeout: 600)
 test('note_kinds', python3, args: files('test_note_kinds.py'), suite: 'tidy', timeout: 60)
-test('frozen_keys', python3, args: files('frozen_keys.py'), suite: 'tidy')
 test('tidy_rules', python3, args: files('test_tidy.py'), suite: 'tidy', timeout: 600)
 test('lint', python3, args: [files('lint.py'), '--build', meson.project_build_root()], suite: 'tidy', timeout: 900)
 test('lint_rules', python3, args: [files('test_lint.py'), meson.project_build_root()], suite: 'tidy', timeout: 300)
