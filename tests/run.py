@@ -7,7 +7,7 @@ The default run makes one build, and tests every feature within ten minutes on t
 
   --quick               the unit tests, the conventions, and a small sample of the other suites
   --full                the default run, plus the other cluster tests, the linters, the upgrade from the previous
-                        release, and the parts whose turn it is; takes up to an hour, and needs 3 GB of packages
+                        release, and the parts whose turn it is; takes 40 minutes, and needs 3 GB of packages
   --rest                only what --full adds to the default run
   --platforms           Debian 13 (needs root), arm64 under emulation, Windows clients under Wine, and Godot; downloads
                         several GB once, into the folder TEST_PLATFORMS_CACHE (default: ~/.cache/globalstate/platforms)
@@ -47,7 +47,7 @@ from runner.parts import PARTS, parts_in_turn
 from runner.record import Test
 from runner.schedule import Schedule, idle_seconds
 from runner.selection import Choice, select, shares_of
-from runner.shares import ALONE, KINDS, PLANS, RETRYING, SEEDS_APART, SMALL_PLANS, WAITING, WITH_PARTS
+from runner.shares import ALONE, BUDGET_MINUTES, KINDS, PLANS, RETRYING, SEEDS_APART, SMALL_PLANS, WAITING, WITH_PARTS
 from runner.summary import TAIL_LINES, counted, describe_turn, print_summary
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
@@ -338,11 +338,15 @@ class Run:
     def report(self) -> int:
         left_out = self.known - self.covered - {f"{test.suite} {test.name}" for test in self.done}
         idle = (idle_seconds() - self.idle_before_s) / (60 * self.minutes() * CORES)
-        footer = (f"{self.minutes():.1f} minutes, cores {idle:.0%} idle; times of all tests: {self.times}\n"
+        budget = BUDGET_MINUTES.get(self.plan, 0)
+        is_late = 0 < budget < self.minutes()
+        verdict = f", {'OVER' if is_late else 'within'} the budget of {budget}" if budget else ""
+        footer = (f"{self.minutes():.1f} minutes{verdict}, cores {idle:.0%} idle; times of all tests: {self.times}\n"
                   f"the same run: {' '.join(['tests/run.sh', *self.options()])} --seed {self.seed}")
         if self.plan in WITH_PARTS:
             footer = f"{describe_turn(self.parts, self.done)}\n{footer}"
-        return print_summary(self.done, self.problems, left_out, footer, self.plan not in (*WITH_PARTS, "all"))
+        is_short = self.plan not in (*WITH_PARTS, "all") and not is_late
+        return print_summary(self.done, self.problems, left_out, footer, is_short)
 
 
 class Search(Run):

@@ -5,7 +5,7 @@ from .shares import Share, Shares, whole
 
 
 class Part(NamedTuple):
-    cpu_s: int  # an estimate of the CPU time of its build and tests, on the cores of rest_times.tsv
+    cpu_s: int  # an estimate of the CPU time of its build and tests, on 2 GHz Xeon cores
     shares: Shares
     paths: Tuple[str, ...]  # A change to a file whose path begins with one of these gives the part precedence.
 

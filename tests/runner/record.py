@@ -20,7 +20,7 @@ class Test:
         self.needs: List[str] = entry["depends"]
         self.timeout_s = float(entry["timeout"] or 0) * KINDS[kind].patience  # 0 is no limit
         self.priority = self.timeout_s or math.inf  # the highest starts first
-        self.load = 1.0  # the slots that it takes, if it is a cluster test (schedule.py)
+        self.load = 1 if kind == "plain" else 2  # the slots that it takes, if it is a cluster test (schedule.py)
         self.plan, self.seed, self.is_random = "default", 0, False
         self.directory: str = entry["workdir"] or folder
         self.result = NOT_STARTED  # or "passed", "skipped", "failed"

@@ -1,8 +1,8 @@
 """Decides when each test starts, so that the cores stay busy until the run ends without being overloaded.
 
 CPU-bound tests get one slot per core, less one while a build is running. Cluster tests mostly wait, so they get two
-slots per core, and up to four while the cores are partly idle. A cluster test takes more or less than one slot if its
-recorded share of a core is unusual. Tests with a higher priority start first.
+slots per core, and up to four while the cores are partly idle. Under a sanitizer, a cluster test takes two slots.
+Tests with a higher priority start first.
 """
 import os
 import threading

@@ -13,7 +13,6 @@ from .relevance import rank, subjects_of
 from .sample import position, sample
 from .shares import (ALL_PATIENCE, DEFAULT_SEEDS_OFFSET, PLANS, SEEDS_APART, SLOW_WHEN_SANITIZED, WITH_PARTS, Shares,
                      is_quick)
-from .times import apply_recorded_times
 
 Entry = Dict[str, Any]
 
@@ -79,12 +78,10 @@ def select(plan: str, choice: Choice, kind: str, folder: str, entries: List[Entr
         tests = [test for test in tests if is_quick(test.suite, test.name)]
     elif plan == "default":
         tests = [test for test in tests if default_run.includes(test.suite, test.name)]
-        apply_recorded_times(plan, tests)
         for test in tests:
             test.environment["TEST_UNTIMED"] = "1"  # see tests/support/waits.py
     elif plan == "rest":
         tests = list(remainder(tests, select("default", choice, kind, folder, entries)))
-        apply_recorded_times(plan, tests)
     elif plan == "explore":
         tests = [test for test in tests if test.is_random or "run_seed" in script_of(test)
                  or (kind != "plain" and test.suite == "integration")]

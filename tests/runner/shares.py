@@ -61,6 +61,7 @@ PLANS: Dict[str, Shares] = {
 SMALL_PLANS = {"quick", "default", "platforms"}  # They build only what their tests need, and omit the packages `full`.
 WITH_PARTS = {"full", "rest"}
 RETRYING = {"rest", "explore", "all"}  # the plans in which a cluster test can get a second try
+BUDGET_MINUTES = {"default": 10, "rest": 30, "full": 40}  # on two cores; a run reports an excess, but still passes
 ALL_PATIENCE = 4  # multiplies the time limits of the plan "all", whose tests run their whole amounts
 # The tests that a quick run takes of two suites: one short test for each main feature, and the conventions.
 QUICK = {

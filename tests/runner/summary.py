@@ -8,7 +8,7 @@ from .outcome import CASE_WIDTH_MIN, failed_cases, inner_second_tries, skipped_c
 from .parts import PARTS
 from .record import NOT_STARTED, Test
 
-SLOWEST = 10
+COSTLIEST = 10
 TAIL_LINES = 30
 # CI services may retain only the last 4 KB of the output, so the failed tests share this many characters.
 FAILED_WIDTH, LINE_WIDTH_MIN, LINE_WIDTH_MAX = 3000, 150, 1000
@@ -65,7 +65,7 @@ def print_summary(tests: List[Test], problems: List[str], left_out: Collection[s
     """Returns the run's exit status: 0 only if a test passed, none failed, and all were started.
 
     `problems` are failures that belong to no test, such as a build. `left_out` names the tests that the plan takes in
-    no build. A short summary only counts those, and omits the slowest tests.
+    no build. A short summary only counts those, and omits the costliest tests.
     """
     for problem in problems:
         print(problem)
@@ -74,9 +74,9 @@ def print_summary(tests: List[Test], problems: List[str], left_out: Collection[s
             print_failure(f"{test.title}: first try", test, test.first_output)
         if test.result == "failed":
             print_failure(f"{test.title}, {test.seconds:.0f} s", test, test.output)
-    slowest = [] if is_short else sorted(tests, key=lambda test: -test.seconds)[:SLOWEST]
-    print_section(f"The slowest {SLOWEST}",
-                  [f"{test.seconds:5.0f} s, {test.cpu_s:5.0f} s of CPU  {test.title}" for test in slowest])
+    costliest = [] if is_short else sorted(tests, key=lambda test: -test.cpu_s)[:COSTLIEST]
+    print_section(f"The costliest {COSTLIEST}",
+                  [f"{test.seconds:5.0f} s, {test.cpu_s:5.0f} s of CPU  {test.title}" for test in costliest])
     retried = [f"{test.title}: {test.result}" for test in tests if test.first_output]
     retried += [f"{test.title}: {name}" for test in tests for name in inner_second_tries(test.output)]
     print_section("Not in this run's share",

@@ -174,11 +174,9 @@ class Runner(unittest.TestCase):
         self.assertEqual(started(False), "c1")
         self.assertEqual(started(True), "w5 w4 w3 w2")
 
-    def test_more_cluster_tests_run_together_if_they_need_less_cpu_time(self):
-        for load, count in ((0.5, 8), (2, 2)):
-            tests, schedule = [self.program(f"w{n}") for n in range(10)], Schedule(2, None)
-            for test in tests:
-                test.load = load
+    def test_fewer_cluster_tests_run_together_under_a_sanitizer(self):
+        for kind, count in (("plain", 4), ("asan", 2)):
+            tests, schedule = [self.program(f"w{n}", kind=kind) for n in range(10)], Schedule(2, None)
             schedule.add(tests)
             self.assertEqual(len(list(iter(lambda: schedule.take(False), None))), count)
 
@@ -192,6 +190,14 @@ class Runner(unittest.TestCase):
             _, *rows = (line.rstrip().split("\t") for line in file)
         self.assertCountEqual([row[3:] for row in rows], [["passed", test.title] for test in tests])
         self.assertGreaterEqual(min(float(row[1]) for row in rows), 0.2)
+
+    def test_a_run_over_its_budget_says_so_and_names_the_costliest_tests_but_passes(self):
+        self.run_.plan = "default"
+        for minutes, verdict in ((1, "within"), (11, "OVER")):
+            with mock.patch.object(self.run_, "minutes", lambda: minutes):
+                self.assertEqual(self.play()[0], 0)
+            self.assertIn(f"{minutes}.0 minutes, {verdict} the budget of 10,", self.output)
+            self.assertEqual("s of CPU  plain integration sound" in self.output, verdict == "OVER")
 
     def test_a_quick_run_only_counts_the_omitted_tests(self):
         self.run_.plan, self.run_.known = "quick", {"integration sound", "fuzz a", "fuzz b"}

@@ -10,7 +10,6 @@ from runner.parts import PARTS, PARTS_BUDGET_S, parts_in_turn
 from runner.record import Test
 from runner.selection import Choice, select
 from runner.shares import KINDS, QUICK, SLOW_WHEN_SANITIZED, Draw, Share
-from runner.times import CPU_BUDGETS_S, path_of, read_times
 
 ROOT, BUILD = Path(__file__).resolve().parents[2], sys.argv.pop(1)
 ENTRIES = json.loads(Path(BUILD, "meson-info/intro-tests.json").read_text())
@@ -52,12 +51,6 @@ class Default(unittest.TestCase):
         self.assertEqual(listed - names(chosen("default")), set())
         self.assertEqual(default_run.OMITTED.union(*QUICK.values()) - names(TESTS), set())
 
-    def test_the_recorded_times_fit_the_budget(self):
-        times = read_times(path_of("default"))
-        needed = {"plain build", *(test.title for test in chosen("default") if test.suite == "integration")}
-        self.assertEqual(needed - times.keys(), set(), "add their times from build/times.tsv to default_times.tsv")
-        self.assertLessEqual(sum(one.cpu_s for one in times.values()), CPU_BUDGETS_S["default"])
-
     def test_it_installs_the_servers_and_no_tool_of_the_full_run(self):
         self.assertLess({"gcc", "postgresql", "redis-server"}, packages("test"))
         self.assertLess(packages("test"), packages("full"))
@@ -78,11 +71,6 @@ class Plans(unittest.TestCase):
         self.assertEqual(names(test for test in TESTS if test.suite in suites) - always, set())
         self.assertLess({"upgrade", "released", "released_between", "lint", "client_typescript", "client_go",
                          "dashboard_sources", "market_sources"}, always)
-
-    def test_the_recorded_times_of_the_rest_fit_the_budget(self):
-        times = read_times(path_of("rest"))
-        titles = {"plain build", *(test.title for test in chosen("rest", parts=[]))}
-        self.assertLessEqual(sum(times[title].cpu_s for title in titles & times.keys()), CPU_BUDGETS_S["rest"])
 
     def test_the_platforms_have_their_own_plan_and_packages(self):
         self.assertEqual({test.suite for test in chosen("platforms")}, {"platforms"})
