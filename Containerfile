@@ -37,7 +37,7 @@ ENV PATH=/usr/bin SERVER_ADDR=:8087 GS_DATA_DIR=/data
 USER 10001:10001
 WORKDIR /data
 VOLUME ["/data"]
-EXPOSE 8087 8088 8089
+EXPOSE 8087 8089
 HEALTHCHECK --interval=5s --timeout=5s --start-period=15m --retries=3 CMD ["/usr/lib/globalstate/health.sh"]
 ENTRYPOINT ["/usr/bin/globalstate"]
 CMD ["serve"]

@@ -61,12 +61,11 @@ services:
       GS_LOCATION: 53.3,-6.3 Dublin
       GS_KEY_FILE: /secrets/eu-west.key
       SERVER_ADDR: ":8087"
-      STREAM_ADDR: ":8088"
       GS_ADVERTISE_ADDR: eu-west:8089
       GS_SEEDS: us-east:8089,ap-south:8089
       DATABASE_URL: postgres://globalstate@eu-west-postgres/globalstate
       REDIS_URL: redis://eu-west-redis
-    ports: ["127.0.0.1:8087:8087", "127.0.0.1:8088:8088"]
+    ports: ["127.0.0.1:8087:8087"]
     volumes:
       - eu-west:/data
       - secrets:/secrets:ro
@@ -89,12 +88,11 @@ services:
       GS_LOCATION: 39.0,-77.5 Virginia
       GS_KEY_FILE: /secrets/us-east.key
       SERVER_ADDR: ":8097"
-      STREAM_ADDR: ":8098"
       GS_ADVERTISE_ADDR: us-east:8089
       GS_SEEDS: eu-west:8089,ap-south:8089
       DATABASE_URL: postgres://globalstate@us-east-postgres/globalstate
       REDIS_URL: redis://us-east-redis
-    ports: ["127.0.0.1:8097:8097", "127.0.0.1:8098:8098"]
+    ports: ["127.0.0.1:8097:8097"]
     volumes:
       - us-east:/data
       - secrets:/secrets:ro
@@ -116,12 +114,11 @@ services:
       GS_LOCATION: 19.1,72.9 Mumbai
       GS_KEY_FILE: /secrets/ap-south.key
       SERVER_ADDR: ":8107"
-      STREAM_ADDR: ":8108"
       GS_ADVERTISE_ADDR: ap-south:8089
       GS_SEEDS: eu-west:8089,us-east:8089
       DATABASE_URL: postgres://globalstate@ap-south-postgres/globalstate
       REDIS_URL: redis://ap-south-redis
-    ports: ["127.0.0.1:8107:8107", "127.0.0.1:8108:8108"]
+    ports: ["127.0.0.1:8107:8107"]
     volumes:
       - ap-south:/data
       - secrets:/secrets:ro

@@ -4,7 +4,7 @@
 #   up              Start the regions that are not running, and wait until all have converged.
 #   down            Stop them. Their data remains.
 #   UP_FIRST_PORT   Environment variable: the first region's HTTP port (default 8087). The other regions use +10 and
-#                   +20, and each region also uses the two ports after its HTTP port.
+#                   +20, and each region uses its HTTP port + 2 for gossip.
 # Keys, data, logs and an administrator's token are in var/cluster/, under the current directory.
 set -euo pipefail
 here=$(dirname "$(realpath "${BASH_SOURCE[0]}")")

@@ -22,7 +22,7 @@ has_shards() {
     [[ -f $cluster/shards ]]
 }
 
-# Whether HAProxy serves the regions' HTTP and stream ports.
+# Whether HAProxy serves the regions' HTTP ports.
 has_proxies() {
     has_standbys || has_shards
 }
@@ -58,7 +58,7 @@ trust_file() {
     echo "$cluster/trust${shard:+-shard-$shard}"
 }
 
-# The next four functions also accept a region with standbys or shards, and then print the addresses of its proxy.
+# The next three functions also accept a region with standbys or shards, and then print the addresses of its proxy.
 node_port() { # NODE
     local port=${http_port[${1%%/*}]}
     if [[ $1 =~ /shard-([0-9]+) ]]; then port=$((port + 30 * (BASH_REMATCH[1] + 1))); fi
@@ -71,10 +71,6 @@ node_port() { # NODE
 
 gossip_port() { # NODE
     echo $(($(node_port "$1") + 2))
-}
-
-stream_port() { # NODE
-    echo $(($(node_port "$1") + 1))
 }
 
 node_url() { # NODE
@@ -135,8 +131,7 @@ node_start() {
     if has_shards; then role+=("GS_SHARD=$shard/$(<"$cluster/shards")"); fi
     env -i PATH="$PATH" "${database[@]}" "${given[@]}" "${cache[@]}" "${role[@]}" \
         GS_REGION="$region" GS_CLUSTER=demo GS_LOCATION="${location[$region]}" \
-        SERVER_ADDR="127.0.0.1:$(node_port "$node")" STREAM_ADDR="127.0.0.1:$(stream_port "$node")" \
-        GOSSIP_ADDR="127.0.0.1:$(gossip_port "$node")" \
+        SERVER_ADDR="127.0.0.1:$(node_port "$node")" GOSSIP_ADDR="127.0.0.1:$(gossip_port "$node")" \
         GS_SEEDS="$(IFS=,; echo "${seeds[*]}")" GS_KEY_FILE="$cluster/${node%/[ab]}/key" \
         GS_TRUST_FILE="$(trust_file "$node")" \
         GS_DATA_DIR="$cluster/$node/data" JWT_SECRET_FILE="$cluster/jwt-secret" \

@@ -2,7 +2,7 @@
 # usage: deploy/one.sh
 # Installs missing packages, builds the program, and runs one node at http://127.0.0.1:8087 until Ctrl-C. The node needs
 # no tokens and accepts only local connections. Its data is in var/one/. For three regions, use deploy/up.sh.
-#   UP_FIRST_PORT   Environment variable: the HTTP port (default 8087). The node also uses the next two ports.
+#   UP_FIRST_PORT   Environment variable: the HTTP port (default 8087). Gossip uses that port + 2.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 # shellcheck source=deploy/packages.sh
@@ -18,7 +18,7 @@ if (($# > 0)); then
     exit 2
 fi
 packages_ensure run
-busy=$(python3 "$root/deploy/port.py" "$port" "$((port + 1))" "$((port + 2))") || {
+busy=$(python3 "$root/deploy/port.py" "$port" "$((port + 2))") || {
     echo "one.sh: ${busy:-the port check failed}" >&2
     exit 1
 }
@@ -35,6 +35,5 @@ fi
 echo "one node: http://127.0.0.1:$port (data: $home). Open this address for the dashboard. Ctrl-C stops the node."
 cd "$home"
 exec env -i PATH="$PATH" GS_REGION=local GS_AUTH=off SERVER_ADDR="127.0.0.1:$port" \
-    STREAM_ADDR="127.0.0.1:$((port + 1))" GOSSIP_ADDR="127.0.0.1:$((port + 2))" \
-    GS_ADVERTISE_ADDR=off GS_KEY_FILE=key GS_TRUST_FILE=trust GS_DATA_DIR=data \
-    "$binary" serve
+    GOSSIP_ADDR="127.0.0.1:$((port + 2))" GS_ADVERTISE_ADDR=off GS_KEY_FILE=key GS_TRUST_FILE=trust \
+    GS_DATA_DIR=data "$binary" serve

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The proxies of the demonstration: one HAProxy per region, with deploy/haproxy.cfg. It serves TLS on the region's HTTP
-# port + 3, unless `proxy_tls` is `no`. With standbys or shards, it also serves the region's HTTP and stream ports.
+# port + 3, unless `proxy_tls` is `no`. With standbys or shards, it also serves the region's HTTP port.
 # With shards, its configuration is REGION/router.cfg, which deploy/router.sh generates.
 # To be sourced after nodes.sh.
 set -euo pipefail
@@ -49,7 +49,7 @@ proxy_run() {
         settings+=("GS_PROXY_BIND=127.0.0.1:$(proxy_port "$region")" "GS_PROXY_CERT=$proxy_cert")
     fi
     if has_proxies; then
-        settings+=("GS_PROXY_PLAIN=127.0.0.1:$(node_port "$region"),127.0.0.1:$(stream_port "$region")")
+        settings+=("GS_PROXY_PLAIN=127.0.0.1:$(node_port "$region")")
     fi
     if has_standbys && ! has_shards; then
         node=$region/a

@@ -56,7 +56,6 @@ function address(shard, column) {
 function frontend(text,    rules) {
     rules = read_file("router.cfg")
     rules = replace(substr(rules, position(rules, "\n\n") + 1), "@SHARDS@", shards)
-    gsub(/\.if [^\n]*\n    presetenv [^\n]*\n\.endif\n/, "", text)
     text = select_branches(substr(text, position(text, "\nglobal\n") + 1), any_standby)
     if (any_standby) {
         text = replace(text, "nbsrv(ready)", "str(ready_),concat(,txn.shard),nbsrv")
@@ -82,10 +81,8 @@ function backends(text, shard) {
     gsub(/\nbackend [a-z_]+/, "&_" shard, text)
     text = replace(text, "track node/", "track node_" shard "/")
     text = replace(text, "\"${GS_PROXY_NODE}\"", address(shard, 2))
-    text = replace(text, "\"${GS_PROXY_STREAM}\"", address(shard, 3))
     if (!has_b[shard]) return text
     text = replace(text, "\"${GS_PROXY_NODE_B}\"", address(shard, 4))
-    text = replace(text, "\"${GS_PROXY_STREAM_B}\"", address(shard, 5))
     text = replace(text, "track ready/", "track ready_" shard "/")
     return replace(text, "(ready", "(ready_" shard)
 }
@@ -124,31 +121,20 @@ function resolvers() {
 
 BEGIN { shards = any_standby = 0 }
 
-function host(text) {
-    sub(/:[0-9]+$/, "", text)
-    return text
-}
-
-# The columns after the shard's number are the addresses for HTTP and for /stream of each process.
+# The columns 2 and 4 are the addresses of the shard's processes.
 function add_shard(    column) {
-    if (NF == 2) $0 = $1 " " $2 " " $2
-    if (NF == 4 && $3 == "standby") $0 = $1 " " $2 " " $2 " " $4 " " $4
-    if ($1 != shards "" || (NF != 3 && NF != 5)) {
-        fail("line " line_number " must describe shard " shards ", for example \"" shards " 10.0.0.1:8087\" or \"" \
-            shards " 10.0.0.1:8087 standby 10.0.0.2:8087\"")
+    if ($1 != shards "" || (NF != 2 && (NF != 4 || $3 != "standby"))) {
+        fail("line " line_number " must describe shard " shards " with one address for each process, for example \"" \
+            shards " 10.0.0.1:8087\" or \"" shards " 10.0.0.1:8087 standby 10.0.0.2:8087\"")
     }
-    for (column = 2; column <= NF; column++) {
+    for (column = 2; column <= NF; column += 2) {
         if ($column !~ /^([A-Za-z0-9_.${}-]+|\[[0-9A-Fa-f:.]+\]):[0-9]+$/) {
             fail("line " line_number ": " $column " is not an address such as 10.0.0.1:8087")
         }
         addresses[shards, column] = $column
     }
-    if (NF == 3 && host($2) != host($3)) {
-        print "router.sh: warning: line " line_number ": " $3 " receives only /stream; if it is a standby, write " \
-            "\"standby " $3 "\"" | "cat >&2"
-    }
-    has_b[shards++] = NF == 5
-    if (NF == 5) any_standby = 1
+    has_b[shards++] = NF == 4
+    if (NF == 4) any_standby = 1
 }
 
 NR == 1 {

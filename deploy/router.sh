@@ -5,8 +5,6 @@
 # the SERVER_ADDR of its second process, if it has one. A "#" starts a comment.
 #     0 10.0.0.1:8087 standby 10.0.0.2:8087
 #     1 10.0.0.3:8087
-# A line may instead give SERVER_ADDR and STREAM_ADDR for each process, which nodes before release 0.4 need:
-#     2 10.0.0.4:8087 10.0.0.4:8088 10.0.0.5:8087 10.0.0.5:8088
 # The configuration uses the environment variables of haproxy.cfg, except for the addresses of the nodes.
 #   --resolve   Resolve host names while HAProxy runs, so that a name may appear late or change its address. Names must
 #               be fully qualified. HAProxy queries GS_PROXY_NAMESERVER (ADDRESS:PORT), or the servers in resolv.conf.

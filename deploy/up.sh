@@ -10,13 +10,13 @@
 #                   region and shard. The first run selects the store permanently.
 #   --redis         Start one Redis per region to cache state that is evicted from memory. Later runs keep using it.
 #   --shards N      Run 2 to 4 shards (docs/shards.md). Shard I of a region uses the region's ports + 30 * (I + 1), and
-#                   the router (HAProxy) serves the usual ones. Replays nothing. A stopped cluster with fewer
+#                   the router (HAProxy) serves its HTTP port. Replays nothing. A stopped cluster with fewer
 #                   shards is split. Later runs keep the shards.
 #   --standby       Run each region as two processes, `a` and `b`, of which one is active. HAProxy serves the region's
-#                   HTTP and WebSocket ports. `a` uses the HTTP port + 4 to + 6, and `b` + 7 to + 9. Implies --postgres.
+#                   HTTP port. `a` uses that port + 4 and + 6, and `b` + 7 and + 9. Implies --postgres.
 #                   Later runs keep the standbys. With --shards, each shard has both, counted from its own HTTP port.
 #   UP_FIRST_PORT   Environment variable: the first region's HTTP port (default 8087). The other regions use +10 and
-#                   +20. Each region serves WebSocket on its HTTP port + 1 and gossip on its HTTP port + 2.
+#                   +20. Each region uses its HTTP port + 2 for gossip.
 #   UP_NAME         Environment variable, also of down.sh: use var/NAME instead of var/cluster, for a second cluster.
 #   UP_PROGRAM      Environment variable: the path of a `globalstate` program to use instead of building one.
 # Settings in the environment, such as GS_RETENTION=30d, apply to the nodes that this run starts. The script chooses
@@ -129,11 +129,11 @@ find_down() {
 check_ports() {
     local region node ports=() busy
     for node in "${down[@]}"; do
-        ports+=("$(node_port "$node")" "$(stream_port "$node")" "$(gossip_port "$node")")
+        ports+=("$(node_port "$node")" "$(gossip_port "$node")")
     done
     for region in "${regions[@]}"; do
         if has_proxies && ! proxy_pid "$region" >/dev/null; then
-            ports+=("$(node_port "$region")" "$(stream_port "$region")")
+            ports+=("$(node_port "$region")")
         fi
     done
     ((${#ports[@]} > 0)) || return 0

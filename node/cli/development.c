@@ -111,7 +111,7 @@ static bool is_exposed(const char *address) {
 
 int gs_development_prepare(struct gs_development *development, struct gs_serve_config *config,
                            struct gs_problem *problem) {
-    if (!config->has_auth_setting && !is_exposed(config->server_addr) && !is_exposed(config->stream_addr)) {
+    if (!config->has_auth_setting && !is_exposed(config->server_addr)) {
         config->auth_off = true;
         config->rate_player = config->has_rate_player ? config->rate_player : 0; /* tests are faster than players */
     }

@@ -55,8 +55,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { STREAM_PORT = 8088 };
-
 enum { FILES_BESIDE_HTTP = 512 /* gossip, the store, its readers */ };
 
 enum {
@@ -583,33 +581,6 @@ static void start_finding(struct service *service) {
     gs_node_set_finder(service->node, gs_finding_finder(service->finding));
 }
 
-/* The default stream address is port 8088 on the host that serves HTTP. Several development nodes may run at once. */
-static int start_with_streams(struct service *service, struct gs_http_config http, struct gs_problem *problem) {
-    const struct gs_serve_config *config = &service->config;
-    const char *colon = strrchr(config->server_addr, ':');
-    const bool is_default = config->stream_addr[0] == '\0';
-    struct gs_problem unusable = {0};
-    char address[256];
-    snprintf(address, sizeof address, "%.*s:%d", colon == NULL ? 0 : (int)(colon - config->server_addr),
-             config->server_addr, STREAM_PORT);
-    int error = gs_stream_server_start(service->api, config->stream_clients, &service->streams, problem);
-    if (error == 0) {
-        http.websockets = gs_stream_server_handler(service->streams);
-        http.stream_listen = is_default ? address : config->stream_addr;
-        http.stream_port_may_vary = is_default && config->is_development;
-        http.stream_problem = &unusable;
-        error = gs_http_server_start(&http, &service->http, problem);
-    }
-    if (error == 0 && gs_http_server_stream_port(service->http) != 0) {
-        gs_log(GS_LOG_INFO, "streams", "live streams over WebSocket on %s (port %u), and at the HTTP address",
-               http.stream_listen, gs_http_server_stream_port(service->http));
-    } else if (error == 0 && strcmp(http.stream_listen, config->server_addr) != 0) {
-        gs_log(GS_LOG_WARNING, "no_streams",
-               "WebSockets are served only at the HTTP address, because STREAM_ADDR is unusable: %s", unusable.detail);
-    }
-    return error;
-}
-
 static int start_http(struct service *service, struct gs_problem *problem) {
     const struct gs_serve_config *config = &service->config;
     struct gs_token_keys keys;
@@ -641,6 +612,7 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         .priority = &service->request_priority,
         .region = config->region,
         .shard = config->shard,
+        .has_streams = strcmp(config->stream_addr, "off") != 0,
         .version = GS_VERSION,
         .commit = gs_commit,
         .gateway = gs_node_gateway(service->node),
@@ -672,9 +644,12 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         gs_node_set_observer(service->node, gs_service_observer(service->api));
         gs_node_set_reporter(service->node, gs_service_reporter(service->api));
         http.service = service->api;
-        error = strcmp(config->stream_addr, "off") == 0 ? gs_http_server_start(&http, &service->http, problem)
-                                                        : start_with_streams(service, http, problem);
     }
+    if (error == 0 && api.has_streams) {
+        error = gs_stream_server_start(service->api, config->stream_clients, &service->streams, problem);
+        http.websockets = error == 0 ? gs_stream_server_handler(service->streams) : http.websockets;
+    }
+    error = error != 0 ? error : gs_http_server_start(&http, &service->http, problem);
     gs_token_keys_close(&keys);
     return error;
 }

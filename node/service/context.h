@@ -56,7 +56,7 @@ struct gs_service {
     uint64_t started_ms;         /* the wall time of startup */
     struct gs_priority priority; /* the priority of the threads that serve requests */
     atomic_bool is_loading;      /* see gs_service_set_loading */
-    atomic_uint stream_port;     /* the port of the WebSocket server, or 0 if there is none */
+    bool has_streams;
 
     /* The following members control access: authentication, rate limits and quotas. */
     uint32_t handover_grace_ms;

@@ -85,6 +85,7 @@ static int open_service(struct gs_service *service, const struct gs_service_conf
     snprintf(service->region, sizeof service->region, "%s", config->region);
     snprintf(service->version, sizeof service->version, "%s", config->version != NULL ? config->version : "");
     snprintf(service->commit, sizeof service->commit, "%s", config->commit != NULL ? config->commit : "");
+    service->has_streams = config->has_streams;
     service->shard = config->shard;
     gs_shard_format(config->shard, service->shard_text);
     service->started_ms = gs_wall_ms();
@@ -217,10 +218,6 @@ void gs_service_adopt_thread(const struct gs_service *service) {
 
 void gs_service_set_loading(struct gs_service *service, bool is_loading) {
     atomic_store(&service->is_loading, is_loading);
-}
-
-void gs_service_set_stream_port(struct gs_service *service, uint16_t port) {
-    atomic_store(&service->stream_port, port);
 }
 
 void gs_service_set_front_metrics(struct gs_service *service, void (*write)(void *context, struct gs_buffer *out),

@@ -36,6 +36,7 @@ struct gs_provider_config {
 struct gs_service_config {
     const char *region;
     struct gs_shard shard;        /* zeroed: there are no shards */
+    bool has_streams;             /* a front serves WebSockets, as /health reports */
     const char *version, *commit; /* the program's version and source commit; may be NULL */
     struct gs_auth_config auth;
     struct gs_provider_config provider;
@@ -99,8 +100,6 @@ bool gs_service_is_fenced(const struct gs_service *service);
 void gs_service_adopt_thread(const struct gs_service *service);
 /* While this is set, the node serves requests but reports that it is starting. Any thread may call this function. */
 void gs_service_set_loading(struct gs_service *service, bool is_loading);
-/* Publishes the port of the WebSocket front in /health and the dashboard. Any thread may call this function. */
-void gs_service_set_stream_port(struct gs_service *service, uint16_t port);
 /* Sets a function that appends a protocol handler's own metrics to /metrics. Call it before the first request. */
 void gs_service_set_front_metrics(struct gs_service *service, void (*write)(void *context, struct gs_buffer *out),
                                   void *context);

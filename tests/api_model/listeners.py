@@ -46,7 +46,7 @@ class Listener:
         self.region, self.on_connection, self.versions, self.may_jump = region, set(), {}, set()
         self.erased = {key for key in self.keys if self.world.is_erased(key, region)}
         bearer = token(exp=int(time.time()) + TOKEN_SECONDS)
-        self.socket = WebSocket(self.session.regions.stream_port(region), bearer, timeout=60)
+        self.socket = WebSocket(self.session.regions.cluster[region].http_port, bearer, timeout=60)
         options = {"content": self.content, "fields": self.fields, "since": self.cursor}
         self.socket.subscribe("s", *(self.session.name(kind) + "/*" for kind in (*self.types, MARKER_TYPE)),
                               **{name: value for name, value in options.items() if value})

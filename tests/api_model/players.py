@@ -15,7 +15,7 @@ def player_read(session: Session, step: Step) -> None:
         ("POST", "/stream/ticket"), ("GET", path + "?atVersion=1")))
     expect_refusal("player: past", earlier.status, earlier.json, ["forbidden"])
     expect_status("player: ticket", ticket, 200, 201)
-    with WebSocket(session.regions.stream_port(region), path="/stream?ticket=" + ticket.json["ticket"],
+    with WebSocket(session.regions.cluster[region].http_port, path="/stream?ticket=" + ticket.json["ticket"],
                    headers={"Authorization": None}, timeout=60) as socket:
         socket.subscribe("s", session.name(key))
         message = socket.receive()

@@ -113,15 +113,11 @@ class Regions:
     def begin_round(self) -> None:
         self.feed_starts = {region: self.call(region, "GET", "/events?since=now").json["next"] for region in REGIONS}
 
-    def stream_port(self, region: str) -> int:
-        node = self.cluster[region]
-        return node.http_port if self.release >= (0, 4) and region != REGIONS[-1] else node.stream_port
-
     def send_on_socket(self, region: str, method: str, path: str, body: Any, fields: dict[str, Any],
                        bearer: str, via: str, follows: Sequence[str]) -> Answer:
         request = {"id": 0, "method": method, "path": path, "body": body,
                    "headers": {name: value for name, value in fields.items() if value}}
-        with WebSocket(self.stream_port(region), bearer, timeout=REQUEST_SECONDS) as socket:
+        with WebSocket(self.cluster[region].http_port, bearer, timeout=REQUEST_SECONDS) as socket:
             response, self.followed = sockets.exchange(socket, request, via, follows)
         content = json.dumps(response["body"], separators=(",", ":")) if response.get("body") is not None else ""
         return Answer(response["status"], {name.lower(): value for name, value in response["headers"].items()},

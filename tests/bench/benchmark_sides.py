@@ -102,7 +102,7 @@ class NodeSide(Side):
         self.pids = [server.process.pid for server in (*self.cluster, *self.databases)]
 
     def target(self, websocket: bool = False) -> list[str]:
-        return ["websocket", str(self.node.stream_port)] if websocket else ["http", str(self.node.http_port)]
+        return ["websocket", str(self.node.http_port)] if websocket else ["http", str(self.node.http_port)]
 
     def stored_writes(self) -> int:
         return int(self.node.status()["counters"]["eventsLocal"])

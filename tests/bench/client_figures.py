@@ -38,7 +38,7 @@ def measure(node: Node, program: str, options: argparse.Namespace) -> bool:
     """Prints the figures of one library. Returns whether it reached the target over one connection."""
     driver, rates, costs = Driver(program), [], []
     try:
-        region = {"url": f"http://127.0.0.1:{node.http_port}", "stream": f"ws://127.0.0.1:{node.stream_port}/stream"}
+        region = {"url": f"http://127.0.0.1:{node.http_port}", "stream": f"ws://127.0.0.1:{node.http_port}/stream"}
         driver.start("open", regions=[region], token=token(), timeoutMs=30000, webSocket=True).ok()
         for _ in range(1 + options.rounds):
             begun, used = time.monotonic(), cpu_seconds(driver.process.pid)
@@ -46,7 +46,7 @@ def measure(node: Node, program: str, options: argparse.Namespace) -> bool:
                          concurrency=options.concurrency).ok(600)
             rates.append(options.writes / (time.monotonic() - begun))
             costs.append((cpu_seconds(driver.process.pid) - used) / options.writes * 1e6)
-        sockets = connections(node.stream_port)
+        sockets = connections(node.http_port)
     finally:
         driver.close()
     stored = sum(state["n"] for _, _, state in node.states("player").values())

@@ -52,7 +52,7 @@ def create_players(stage: Stage, node: Any, count: int) -> list[object]:
     (folder / "tokens").write_text("".join(token(name, "player", exp=int(time.time()) + 3600) + "\n" for name in names))
     (folder / "player").write_text(player_json(realistic.ITEMS))
     stage.load("http", node.http_port, "--fill", "--ids", folder / "ids", "--player", folder / "player", "--clients", 4)
-    return ["websocket", node.stream_port, "--ids", folder / "ids", "--tokens", folder / "tokens"]
+    return ["websocket", node.http_port, "--ids", folder / "ids", "--tokens", folder / "tokens"]
 
 
 def play_in_regions(stage: Stage, side: NodeSide, idle: Meter, sessions: list[list[object]], clients: int,

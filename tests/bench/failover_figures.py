@@ -100,7 +100,6 @@ def proxy(port: int, a: Any, b: Any) -> Iterator[None]:
     settings = {"PATH": os.environ["PATH"] + ":/usr/sbin", "GS_PROXY_PLAIN": f"127.0.0.1:{port}"}
     for suffix, node in (("", a), ("_B", b)):
         settings["GS_PROXY_NODE" + suffix] = f"127.0.0.1:{node.http_port}"
-        settings["GS_PROXY_STREAM" + suffix] = f"127.0.0.1:{node.stream_port}"
     command = ["setpriv", "--pdeathsig", "KILL", "haproxy", "-f", str(ROOT / "deploy/haproxy.cfg")]
     with subprocess.Popen(command, env=settings, stderr=subprocess.DEVNULL) as process:
         try:

@@ -18,7 +18,7 @@ def main(program: str, client: str, seconds: str = "15") -> int:
         node = cluster[REGIONS[0]]
         node.call("PUT", "/schema/position", {"fields": {}, "lifetime": {"kind": "volatile", "ttlSeconds": 30}})
         node.call("PUT", "/subscriptions/jobs", {"types": ["player"]})
-        urls = [f"http://127.0.0.1:{node.http_port}", f"ws://127.0.0.1:{node.stream_port}/stream"]
+        urls = [f"http://127.0.0.1:{node.http_port}", f"ws://127.0.0.1:{node.http_port}/stream"]
         with subprocess.Popen([client, *urls, token(), seconds], env={**os.environ, "no_proxy": "*"}, text=True,
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE) as game:
             assert game.stdout is not None and game.stdout.readline() == "ready\n"

@@ -64,7 +64,7 @@ def main() -> int:
         before = resident(node)
         sockets = []
         for number in range(arguments.clients):
-            socket = WebSocket(node.stream_port)
+            socket = WebSocket(node.http_port)
             socket.subscribe("s", f"player/p{number % AGGREGATES}")
             assert "snapshot" in socket.receive()
             sockets.append(socket)

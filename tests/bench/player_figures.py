@@ -46,7 +46,7 @@ class Player:
     def __init__(self, node: Node, number: int) -> None:
         self.node, self.number, self.tick = node, number, 0
         self.token = token(f"p{number}", "player")
-        self.sockets: List[socket.socket] = [WebSocket(node.stream_port, self.token).socket for _ in range(SOCKETS)]
+        self.sockets: List[socket.socket] = [WebSocket(node.http_port, self.token).socket for _ in range(SOCKETS)]
         self.unsent = [b""] * SOCKETS
         self.reads = True
         for each in self.sockets:

@@ -38,7 +38,7 @@ def cpu_seconds(node: Node) -> float:
 
 def read_until(node: Node, started: Any, stop: Any, results: Any) -> None:
     latencies = []
-    with WebSocket(node.stream_port) as socket:
+    with WebSocket(node.http_port) as socket:
         started.set()
         while not stop.wait(0.002):
             begun = time.monotonic()
@@ -101,7 +101,7 @@ def main() -> None:
         assert node.call("PUT", "/state/player/ada", {"gold": 1}).status < 300
         with measured(node, f"{len(players)} players connect"):
             with concurrent.futures.ThreadPoolExecutor(CONNECTORS) as pool:
-                sockets = list(pool.map(lambda each: WebSocket(node.stream_port, each, timeout=60), players))
+                sockets = list(pool.map(lambda each: WebSocket(node.http_port, each, timeout=60), players))
         with measured(node, "another key leaves the set"):
             provider.publish(key)
             node.send_signal(signal.SIGHUP)

@@ -129,7 +129,7 @@ class Game:
             if action:
                 realistic.install_action(side.node)
                 self.purchases.append("--action")
-            self.listeners = ["--listener", side.node.stream_port]
+            self.listeners = ["--listener", side.node.http_port]
         self.empty_bytes = side.state_bytes()
         with tempfile.NamedTemporaryFile("w", encoding="ascii") as file:
             file.write(text)

@@ -24,7 +24,7 @@ def processor_seconds(node: Node) -> float:
 
 
 def connect(node: Node, *names: str, receive_buffer: int | None = None) -> WebSocket:
-    socket = WebSocket(node.stream_port, BEARER, receive_buffer=receive_buffer, timeout=120)
+    socket = WebSocket(node.http_port, BEARER, receive_buffer=receive_buffer, timeout=120)
     socket.subscribe("s", *names)
     return socket
 

@@ -4,7 +4,7 @@ import time
 from typing import Any, Dict, List, Set
 
 from history import OK, Entry, History, now
-from topology import STREAM_PORT, Region
+from topology import HTTP_PORT, Region
 
 from support.websocket import Closed, Refused, WebSocket
 
@@ -30,7 +30,7 @@ class Listener:
             time.sleep(0.4)
 
     def listen(self) -> None:
-        with WebSocket(STREAM_PORT, self.token, timeout=5, host=self.region.proxy.machine.address) as stream:
+        with WebSocket(HTTP_PORT, self.token, timeout=5, host=self.region.proxy.machine.address) as stream:
             stream.subscribe("all", "receipt/*", content="changes", since=self.cursor or "now")
             last = now()
             while self.region.gate.is_open and now() - last < SILENCE_SECONDS:

@@ -16,7 +16,7 @@ from transport import probe
 REGIONS = ("eu-west", "us-east", "ap-south")
 UNDER_PATRONI, WITH_PLAIN_LAYOUT = "eu-west", "ap-south"
 PROCESSES = ("a", "b")
-HTTP_PORT, STREAM_PORT, GOSSIP_PORT = 8087, 8088, 8089
+HTTP_PORT, GOSSIP_PORT = 8087, 8089
 PROGRAM = str(HOME / "globalstate")
 REPLACED = b"has taken over this"  # "region" or "node's store" follows
 SETTINGS = {
@@ -80,7 +80,7 @@ class Region:
                 GS_WITNESS_DIR=str(machine.disk), GS_TRUSTED_PROXIES=edge.address, DATABASE_URL=self.database.url(),
                 GS_SQL_LAYOUT="plain" if name == WITH_PLAIN_LAYOUT else "compact",
                 REDIS_URL=f"redis://{edge.address}", SERVER_ADDR=f"{machine.address}:{HTTP_PORT}",
-                STREAM_ADDR=f"{machine.address}:{STREAM_PORT}", GOSSIP_ADDR=f"{machine.address}:{GOSSIP_PORT}",
+                GOSSIP_ADDR=f"{machine.address}:{GOSSIP_PORT}",
                 FAKETIME_TIMESTAMP_FILE=str(HOME / f"{machine.name}.clock"))
             self.nodes[process].expected_failure = REPLACED
             set_clock(self.nodes[process], 0)
@@ -88,9 +88,8 @@ class Region:
         a, b = self.machines[0].address, self.machines[-1].address
         self.proxy = supervisor.add(
             f"{name}-proxy", edge, ["haproxy", "-f", str(HOME / "haproxy.cfg")],
-            GS_PROXY_PLAIN=f"{edge.address}:{HTTP_PORT},{edge.address}:{STREAM_PORT}",
-            GS_PROXY_NODE=f"{a}:{HTTP_PORT}", GS_PROXY_STREAM=f"{a}:{STREAM_PORT}",
-            GS_PROXY_NODE_B=f"{b}:{HTTP_PORT}", GS_PROXY_STREAM_B=f"{b}:{STREAM_PORT}")
+            GS_PROXY_PLAIN=f"{edge.address}:{HTTP_PORT}",
+            GS_PROXY_NODE=f"{a}:{HTTP_PORT}", GS_PROXY_NODE_B=f"{b}:{HTTP_PORT}")
 
     def active(self) -> Optional[Service]:
         """The process that is ready for requests, if the other one is ready to take over."""

@@ -79,7 +79,7 @@ class Mock(http.server.ThreadingHTTPServer):
 class WithNode(unittest.TestCase):
     def setUp(self):
         self.node = self.enterContext(Cluster(PROGRAM, regions=REGIONS[:1]))[REGIONS[0]]
-        self.urls = [f"http://127.0.0.1:{self.node.http_port}", f"ws://127.0.0.1:{self.node.stream_port}/stream"]
+        self.urls = [f"http://127.0.0.1:{self.node.http_port}", f"ws://127.0.0.1:{self.node.http_port}/stream"]
         self.folder = self.enterContext(tempfile.TemporaryDirectory())
 
     def run_command(self, *command, **settings):

@@ -37,7 +37,7 @@ class Mono(unittest.TestCase):
         cls.cases = cls.compile("Cases.exe", cls.library, *LAUNCHER, os.path.join(HERE, "CsharpCases.cs"))
         cluster = cls.enterClassContext(Cluster(PROGRAM, regions=REGIONS[:1]))
         node = cls.node = cluster[REGIONS[0]]
-        cls.urls = f"http://127.0.0.1:{node.http_port}", f"ws://127.0.0.1:{node.stream_port}/stream"
+        cls.urls = f"http://127.0.0.1:{node.http_port}", f"ws://127.0.0.1:{node.http_port}/stream"
 
     @classmethod
     def compile(cls, name, *arguments):

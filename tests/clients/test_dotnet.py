@@ -39,7 +39,7 @@ class Package(unittest.TestCase):
         only = [] if cls.major == 8 else [f"-p:TargetFrameworks={cls.framework}"]
         cls.build("pack", "csharp/NuGet~", "feed", *only)
         node = cls.enterClassContext(Cluster(cls.program, regions=REGIONS[:1]))[REGIONS[0]]
-        cls.urls = f"http://127.0.0.1:{node.http_port}", f"ws://127.0.0.1:{node.stream_port}/stream"
+        cls.urls = f"http://127.0.0.1:{node.http_port}", f"ws://127.0.0.1:{node.http_port}/stream"
 
     @classmethod
     def dotnet(cls, *arguments):

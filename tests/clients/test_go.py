@@ -54,7 +54,7 @@ def run_with_region(*command):
     with Cluster(PROGRAM, regions=REGIONS[:1]) as cluster:
         node = cluster[REGIONS[0]]
         return run(*command, GS_URL=f"http://127.0.0.1:{node.http_port}", GS_TOKEN=token(),
-                   GS_STREAM=f"ws://127.0.0.1:{node.stream_port}/stream")
+                   GS_STREAM=f"ws://127.0.0.1:{node.http_port}/stream")
 
 
 class Go(unittest.TestCase):

@@ -108,7 +108,7 @@ class Package(unittest.TestCase):
 
 
 def addresses(*nodes):
-    return [{"url": f"http://127.0.0.1:{node.http_port}", "stream": f"ws://127.0.0.1:{node.stream_port}/stream"}
+    return [{"url": f"http://127.0.0.1:{node.http_port}", "stream": f"ws://127.0.0.1:{node.http_port}/stream"}
             for node in nodes]
 
 

@@ -18,8 +18,7 @@ class TlsProxy:
                         "-keyout", self.certificate + ".key", "-out", self.certificate],
                        check=True, capture_output=True)
         settings.update(GS_PROXY_BIND=f"127.0.0.1:{self.port}", GS_PROXY_CERT=self.certificate,
-                        GS_PROXY_NODE=f"127.0.0.1:{node.http_port}", GS_PROXY_STREAM=f"127.0.0.1:{node.stream_port}",
-                        PATH=os.environ["PATH"] + ":/usr/sbin")
+                        GS_PROXY_NODE=f"127.0.0.1:{node.http_port}", PATH=os.environ["PATH"] + ":/usr/sbin")
         self.process = test.enterContext(subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", "haproxy", "-f", CONFIGURATION], env=settings))
         test.addCleanup(self.process.kill)

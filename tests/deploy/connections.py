@@ -1,4 +1,4 @@
-"""Connections through the proxy and the router to a mock node with one port: dead and sleeping peers, and TLS versions.
+"""Connections through the proxy and the router to a mock node: dead and sleeping peers, and TLS versions.
 
 The shipped time limits apply, so all connections wait at the same time.
 

@@ -125,7 +125,6 @@ class Image(Case):
         self.assertEqual(node.call("PATCH", ADA, ONE).status, 401)
         self.read_token(node)
         self.succeed(node, "PATCH", ADA, ONE)
-        self.assertIsNotNone(node.call("GET", "/stream", port=8088), node.log())
         (mounts["/data"] / "token").write_text(self.token)
         (mounts["/data"] / "towns.csv").write_text("id,name\nlodz,Łódź\n", "cp1250")
         self.output(node, "globalstate", "import", "towns.csv", "--type", "town", "--encoding", "WINDOWS-1250",
@@ -211,7 +210,7 @@ class Compose(Case):
             self.assertEqual(self.write(node), [node.name])
             wait_for("the link to Redis", lambda: f" addr={engine.addresses[node.name]}:" in tool(
                 "redis-cli", "-h", engine.addresses[node.name + "-redis"], "CLIENT", "LIST"), PATIENCE)
-            self.assertNotRegex(node.log(), "secret_readable|no_witness|no_streams")
+            self.assertNotRegex(node.log(), "secret_readable|no_witness")
         status = ("globalstate", "status", "--token-file", "/secrets/admin-token")
         wait_for("convergence", lambda: "CONVERGED: all 3 regions" in eu.run(*status).stdout, PATIENCE)
         self.output(eu, "globalstate", "backup", "/data/backup")
@@ -321,7 +320,7 @@ class Kubernetes(Case):
 
         # The successor continues under the same writer id, and the replaced pod returns with an empty directory.
         self.assertEqual(pods[first].stop(), 0)
-        response = self.succeed(proxy, "PATCH", "/state/player/bob", ONE, port=8088)
+        response = self.succeed(proxy, "PATCH", "/state/player/bob", ONE)
         self.assertEqual((response.getheader("Served-By"), list(response.json["vectorClock"])),
                          ("ba"[first], ["eu-west"]))
         self.succeed(peer, "GET", "/state/player/bob")

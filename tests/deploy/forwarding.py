@@ -59,8 +59,9 @@ class Cases:
         self.addCleanup(self.node.shutdown)
         self.pool = self.enterContext(concurrent.futures.ThreadPoolExecutor())
         self.addCleanup(self.node.may_respond.set)
-        ports = [self.node.server_port] * 2 + [free_port()] * 2 * has_standby
-        self.proxy = self.enterContext(self.kind([" ".join(f"127.0.0.1:{port}" for port in ports)], is_patient=True,
+        ports = [self.node.server_port] + [free_port()] * has_standby
+        addresses = " standby ".join(f"127.0.0.1:{port}" for port in ports)
+        self.proxy = self.enterContext(self.kind([addresses], is_patient=True,
                                                  **settings))
         self.proxy.wait_serves(0)
 

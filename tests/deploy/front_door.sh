@@ -330,9 +330,9 @@ check_standby() {
         curl -fsS --noproxy '*' "http://127.0.0.1:$((UP_FIRST_PORT + offset))/health/live" >/dev/null ||
             fail "no process on the HTTP port + $offset"
     done
-    said=$(curl -s --noproxy '*' "http://127.0.0.1:$((UP_FIRST_PORT + 1))/stream" -H 'Connection: Upgrade' \
+    said=$(curl -s --noproxy '*' "http://127.0.0.1:$UP_FIRST_PORT/stream" -H 'Connection: Upgrade' \
         -H 'Upgrade: websocket' -H 'Sec-WebSocket-Version: 13' -H 'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==')
-    [[ $said == *'"code":"unauthorized"'* ]] || fail "the stream port does not reach the node: $said"
+    [[ $said == *'"code":"unauthorized"'* ]] || fail "a WebSocket does not reach the node: $said"
     active_of eu-west "$UP_FIRST_PORT"
     killed=$active proxy=$(<"$cluster/eu-west/proxy.pid")
     crash "$cluster/eu-west/$killed/pid"

@@ -42,9 +42,8 @@ class ProductionNode(TimedNode):
         for name, value in settings.items():
             if name.endswith("_FILE"):
                 settings[name] = usual.get(name, str(self.file(Path(value).name)))
-        for name, port in (("SERVER_ADDR", self.http_port), ("STREAM_ADDR", self.stream_port)):
-            assert settings[name].startswith("127.0.0.1:"), f"{name} exposes unencrypted traffic"
-            settings[name] = f"127.0.0.1:{port}"
+        assert settings["SERVER_ADDR"].startswith("127.0.0.1:"), "SERVER_ADDR exposes unencrypted traffic"
+        settings["SERVER_ADDR"] = f"127.0.0.1:{self.http_port}"
         places = ("GS_REGION", "GS_SEEDS", "GOSSIP_ADDR", "GS_DATA_DIR", "GS_WITNESS_DIR")
         clock = (*FAKETIME_SETTINGS, "FAKETIME_TIMESTAMP_FILE", "FAKETIME_NO_CACHE")
         return {**clean_environment(), **settings, **{name: usual[name] for name in (*places, *clock)}}
@@ -79,13 +78,13 @@ class Running(unittest.TestCase):
         cls.cluster.wait_linked()
         cls.node = cls.cluster[EU]
 
-    def test_unencrypted_ports_are_on_loopback(self) -> None:
+    def test_the_node_listens_only_for_http_on_loopback_and_for_gossip(self) -> None:
         rows = [line.split() for table in ("tcp", "tcp6")
                 for path in [Path(f"/proc/{self.node.process.pid}/net/{table}")] if path.exists()
                 for line in path.read_text(encoding="ascii").splitlines()[1:]]
-        for port in (self.node.http_port, self.node.stream_port):
-            listening = {row[1] for row in rows if row[3] == "0A" and row[1].endswith(f":{port:04X}")}
-            self.assertEqual(listening, {f"0100007F:{port:04X}"})
+        sockets = {path.resolve().name for path in Path(f"/proc/{self.node.process.pid}/fd").iterdir()}
+        listening = {row[1] for row in rows if row[3] == "0A" and f"socket:[{row[9]}]" in sockets}
+        self.assertEqual(listening, {f"0100007F:{port:04X}" for port in (self.node.http_port, self.node.gossip_port)})
 
     def test_the_audit_log_has_the_address_that_the_proxy_forwards(self) -> None:
         self.node.write("player/far", ADD, headers={"X-Forwarded-For": "192.0.2.7"})

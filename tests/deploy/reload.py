@@ -11,14 +11,14 @@ REQUESTS = (("GET", "/state/player/ada?shard=0", None), ("GET", "/events?wait=1&
 
 
 class Process(http.server.BaseHTTPRequestHandler):
-    """One port of a mock process. Its health checks end only while `may_report` is set."""
+    """A mock process. Its health checks end only while `may_report` is set."""
     protocol_version = "HTTP/1.1"
 
     def respond(self):
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
         if self.path == "/health/ready":
             self.server.may_report.wait()
-        text = f'{{"status":"{self.server.status}","port":"{self.server.kind}"}}'
+        text = f'{{"status":"{self.server.status}"}}'
         status = 200 if self.server.status == "ok" else 503
         self.wfile.write(f"HTTP/1.1 {status} X\r\nContent-Length: {len(text)}\r\n\r\n{text}".encode())
 
@@ -30,9 +30,9 @@ class Process(http.server.BaseHTTPRequestHandler):
 
 
 class Reload(unittest.TestCase):
-    def mock(self, status, kind):
+    def mock(self, status):
         server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", free_port()), Process))
-        server.status, server.kind, server.may_report = status, kind, self.may_report
+        server.status, server.may_report = status, self.may_report
         threading.Thread(target=server.serve_forever, args=(0.1,), daemon=True).start()
         self.addCleanup(server.shutdown)
         return f"127.0.0.1:{server.server_port}"
@@ -41,8 +41,7 @@ class Reload(unittest.TestCase):
         self.may_report = threading.Event()
         self.may_report.set()
         # The standby is the process `a`, which HAProxy prefers.
-        self.addresses = [self.mock(status, kind) for status in ("standby", "ok") for kind in ("http", "stream")]
-        self.shards = [" ".join(self.addresses)]
+        self.shards = [" standby ".join(self.mock(status) for status in ("standby", "ok"))]
 
     def reload(self, proxy):
         """Returns the responses to REQUESTS, or None if the machine was so slow that a health check timed out."""
@@ -59,7 +58,7 @@ class Reload(unittest.TestCase):
     def check(self, proxy):
         self.enterContext(proxy)
         self.assertEqual(wait_for("a reload without a timeout", lambda: self.reload(proxy), PATIENCE),
-                         [{"status": "ok", "port": kind} for kind in ("http", "http", "http", "stream")], proxy.log())
+                         [{"status": "ok"}] * len(REQUESTS), proxy.log())
 
     def test_proxy(self):
         self.check(RegionProxy(self.shards))

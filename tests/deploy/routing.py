@@ -50,17 +50,12 @@ def start_mocks(count):
     return [f"127.0.0.1:{port}" for port in ports]
 
 
-MOCKS = start_mocks(66)
-STREAM = 64  # the mock that is every shard's stream port
-STANDBY = 65  # the mock that reports the role of a standby, and is not ready
-
-
-def line(shard):
-    return f"{MOCKS[shard]} {MOCKS[STREAM]}"
+MOCKS = start_mocks(65)
+STANDBY = 64  # the mock that reports the role of a standby, and is not ready
 
 
 def unused():
-    return f"127.0.0.1:{free_port()} 127.0.0.1:{free_port()}"
+    return f"127.0.0.1:{free_port()}"
 
 
 def outcome(router, *request):
@@ -83,7 +78,7 @@ class Rules(unittest.TestCase):
                         "-nodes", "-subj", "/CN=localhost", "-addext", "subjectAltName=IP:127.0.0.1",
                         "-keyout", cls.pem, "-out", cls.pem], check=True, capture_output=True)
         # Shard 3 has a standby, and its first process is down.
-        lines = [f"{unused()} {line(3)}" if shard == 3 else line(shard) for shard in range(cls.SHARDS)]
+        lines = [f"{unused()} standby {MOCKS[3]}" if shard == 3 else MOCKS[shard] for shard in range(cls.SHARDS)]
         cls.router = cls.enterClassContext(Router(lines, GS_CORS_ORIGINS=ORIGIN, GS_PROXY_CERT=cls.pem,
                                                   GS_PROXY_BIND=f"127.0.0.1:{cls.tls_port}"))
         cls.ids = [id_in(shard, cls.SHARDS) for shard in range(cls.SHARDS)]
@@ -111,7 +106,7 @@ class Rules(unittest.TestCase):
         self.expect(1, "POST", "/events", {"aggregateId": self.ids[2]}, {"shard": "1"})
         self.expect(2, "GET", "/cluster", None, {"Shard": "2/7"})
         self.expect(1, "GET", "/events?wait=1&shard=1")
-        self.expect(STREAM, "GET", "/stream?shard=3")
+        self.expect(3, "GET", "/stream?shard=3")
         self.expect("shard_required", "GET", "/stream")
         for name in ("7", "64", "-1", "01", "1x", "1/8", "1,2", "18446744073709551617", '"'):
             for path in ("/health", "/state/player/ada"):
@@ -190,13 +185,14 @@ class Rules(unittest.TestCase):
 
 class Configurations(unittest.TestCase):
     def test_64_shards(self):
-        router = self.enterContext(Router([line(shard) for shard in range(64)]))
+        router = self.enterContext(Router(MOCKS[:64]))
         for shard in range(64):
             self.assertEqual(outcome(router, "GET", f"/state/player/{id_in(shard, 64)}"), shard)
             self.assertEqual(outcome(router, "GET", f"/cluster?shard={shard}"), shard)
 
     def test_shards_that_are_down(self):
-        router = self.enterContext(Router([unused(), f"{unused()} {unused()}", line(2)], GS_CORS_ORIGINS=ORIGIN))
+        router = self.enterContext(Router([unused(), f"{unused()} standby {unused()}", MOCKS[2]],
+                                          GS_CORS_ORIGINS=ORIGIN))
         for path in ("/health", "/health/live", "/health/ready", "/dashboard/main.js"):
             self.assertEqual(outcome(router, "GET", path), 2)
         for shard in (0, 1):
@@ -209,7 +205,8 @@ class Configurations(unittest.TestCase):
                      lambda: router.call("OPTIONS", f"/events?shard={shard}", None, PREFLIGHT).status == 204)
 
     def test_a_drain_goes_to_the_active_process(self):
-        router = self.enterContext(Router([f"{line(STANDBY)} {line(0)}", f"{line(1)} {line(STANDBY)}"]))
+        router = self.enterContext(Router([f"{MOCKS[STANDBY]} standby {MOCKS[0]}",
+                                           f"{MOCKS[1]} standby {MOCKS[STANDBY]}"]))
         for shard, standby in enumerate("ab"):
             router.wait_logged(f"node_{shard}/{standby} is DOWN")
             for method in ("POST", "DELETE"):
@@ -224,7 +221,7 @@ class Configurations(unittest.TestCase):
             self.assertEqual((entry["shard"], entry["traceparent"]), ("1", logged))
 
     def test_metrics_and_the_cache(self):
-        router = self.enterContext(Router([line(0)], GS_PROXY_METRICS_FROM="192.0.2.0/24", GS_PROXY_CACHE=MOCKS[9]))
+        router = self.enterContext(Router([MOCKS[0]], GS_PROXY_METRICS_FROM="192.0.2.0/24", GS_PROXY_CACHE=MOCKS[9]))
         self.assertEqual(outcome(router, "GET", "/metrics?shard=0"), "forbidden")
         self.assertEqual(outcome(router, "GET", "/public/news/today"), 9)
         self.assertEqual(outcome(router, "GET", "/public/news/today", None, {"X-Varnish": "1"}), 0)
@@ -243,17 +240,17 @@ class Configurations(unittest.TestCase):
                     record = struct.pack(">3HIH4B", 0xC00C, 1, 1, 1, 4, 127, 0, 0, 1)
                     server.sendto(head + question + record * found, client)
         threading.Thread(target=serve, daemon=True).start()
-        router = self.enterContext(Router([line(0), line(1).replace("127.0.0.1", "one.${ZONE}")], ["--resolve"],
+        router = self.enterContext(Router([MOCKS[0], MOCKS[1].replace("127.0.0.1", "one.${ZONE}")], ["--resolve"],
                                           GS_PROXY_NAMESERVER=f"127.0.0.1:{server.getsockname()[1]}", ZONE="invalid"))
         self.assertEqual(router.call("GET", "/cluster?shard=1").status, 503)
         is_known.set()
         self.assertEqual(outcome(router, "GET", "/cluster?shard=1"), 1)
-        self.assertEqual(outcome(router, "GET", "/stream?shard=1"), STREAM)
+        self.assertEqual(outcome(router, "GET", "/stream?shard=1"), 1)
 
     def test_lists_from_other_systems(self):
         def generate(content):
             return subprocess.run([GENERATOR], input=content, capture_output=True)
-        text = "0 a:1 a:2 # first\n\n1 b:1 b:2\n"
+        text = "0 a:1 standby a:2 # first\n\n1 b:1\n"
         expected = generate(text.encode()).stdout
         self.assertIn(b"for 2 shards", expected)
         for end in ("\n", "\r\n", "\r"):
@@ -261,17 +258,12 @@ class Configurations(unittest.TestCase):
             self.assertIn(b"line 4 must", generate((text + "x").replace("\n", end).encode()).stderr)
         self.assertIn(b"UTF-16", generate(text.encode("utf-16")).stderr)
 
-    def test_one_address_for_each_process(self):
-        def generate(text):
-            return subprocess.run([GENERATOR], input=text, capture_output=True, text=True, check=True)
-        short = generate("0 a:1 standby b:1\n1 c:1\n2 d:1 d:2\n")
-        self.assertEqual((short.stdout, short.stderr), (generate("0 a:1 a:1 b:1 b:1\n1 c:1 c:1\n2 d:1 d:2").stdout, ""))
-        self.assertIn('write "standby b:1"', generate("0 a:1 b:1\n").stderr)
-
     def test_invalid_lists(self):
-        many = "".join(f"{shard} a:1 a:2\n" for shard in range(65))
-        for text, message in (("# nothing\n", "1 to 64 shards"), (many, "has 65"), ("1 a:1 a:2\n", "describe shard 0"),
-                              ("0 a:1 a:2 a:3\n", "line 1"), ("0 a:1 a:2\n1 a a:2\n", "line 2: a is not an address")):
+        many = "".join(f"{shard} a:1\n" for shard in range(65))
+        for text, message in (("# nothing\n", "1 to 64 shards"), (many, "has 65"), ("1 a:1\n", "describe shard 0"),
+                              ("0 a:1\n1 a\n", "line 2: a is not an address"), ("0 a:1 standby b\n", "b is not an"),
+                              *((f"0 a:1 {rest}\n", "line 1 must describe shard 0 with one address for each process")
+                                for rest in ("a:2", "a:2 b:1", "a:2 b:1 b:2", "standby", "standby b:1 b:2"))):
             result = subprocess.run([GENERATOR], input=text, capture_output=True, text=True)
             self.assertEqual((result.returncode, result.stdout), (2, ""))
             self.assertIn(message, result.stderr)

@@ -85,7 +85,7 @@ class UpWithShards(unittest.TestCase):
                 self.assertEqual((response.json["region"], response.headers["shard"]), (region, f"{shard}/3"))
         self.assertEqual(len({path.read_text() for path in self.cluster.rglob("key")}), 9)
         self.check_replication(3)
-        with wait_for("a stream", lambda: self.listen(FIRST + 1, "/stream?shard=2"), PATIENCE) as listener:
+        with wait_for("a stream", lambda: self.listen(FIRST, "/stream?shard=2"), PATIENCE) as listener:
             listener.subscribe("s", "player/" + id_in(2, 3))
             self.assertEqual(listener.receive()["snapshot"]["items"][0]["state"], {"gold": 1})
         lines = output[output.index("    TOKEN="):output.index("Stop:")]

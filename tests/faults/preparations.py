@@ -83,7 +83,7 @@ def watched(regions):
     its caches at each recovery."""
     node = regions.victim
     use_database(regions)
-    node.extra["STREAM_ADDR"] = f"127.0.0.1:{node.stream_port}"
+    node.extra["STREAM_ADDR"] = None
     node.launch().wait_serving().insist("PUT", "/schema/" + ledger.TYPE, ledger.SCHEMA)
     node.insist("PUT", SUBSCRIPTION, SUBSCRIPTION_SETTINGS)
     regions.ledger.write(node, 2)

@@ -256,7 +256,7 @@ class Patterns(unittest.TestCase):
 
     def check_streams(self, node, identifiers):
         last = "last-" + node.region
-        with WebSocket(node.stream_port, TOKEN, timeout=60) as socket:
+        with WebSocket(node.http_port, TOKEN, timeout=60) as socket:
             socket.subscribe("states", "player/*", "foreigntype/*", "gs.ban/*")
             socket.subscribe("changes", "player/*", content="changes", since="now")
             messages = socket.receive_snapshots("states", "changes")

@@ -39,7 +39,7 @@ class Players(unittest.TestCase):
         patch(node, "player/ada", op("add", "/friends", value="bob"))
         node.call("PUT", "/actions/ada", {"players": True, "source": "function run(ctx) ctx.create('t', {n = 1}) end"})
         contract, bearer = Contract(node.call("GET", "/openapi.json").json), player("ada")
-        socket = self.enterContext(WebSocket(node.stream_port, bearer))
+        socket = self.enterContext(WebSocket(node.http_port, bearer))
 
         def status(operation, query, body):
             method, target = operation.method.upper(), path_of(operation) + query

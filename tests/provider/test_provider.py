@@ -223,7 +223,7 @@ class Provider(unittest.TestCase):
         kept = self.node.client()
         self.addCleanup(kept.close)
         self.assertEqual(self.status(leaving, kept), ADMIN)
-        ending, lasting = (self.enterContext(WebSocket(self.node.stream_port, each, timeout=60))
+        ending, lasting = (self.enterContext(WebSocket(self.node.http_port, each, timeout=60))
                            for each in (leaving, staying))
         ticket = self.node.call("POST", "/stream/ticket", bearer=leaving).json["ticket"]
         self.provider.publish({**self.keys["next"], "kid": "rs"}, self.keys["es"])  # only the id stays
@@ -233,7 +233,7 @@ class Provider(unittest.TestCase):
             ending.receive()
         self.assertEqual(closed.exception.reason, "unauthorized")
         with self.assertRaises(Refused) as refused:
-            WebSocket(self.node.stream_port, path=f"/stream?ticket={ticket}", headers={"Authorization": None})
+            WebSocket(self.node.http_port, path=f"/stream?ticket={ticket}", headers={"Authorization": None})
         self.assertEqual(refused.exception.status, 401)
         self.assertEqual(lasting.call("PUT", "/state/player/ada", {"gold": 1})["status"], 201)
         self.provider.publish()

@@ -58,7 +58,7 @@ class Node:
     def __init__(self, cluster, region):
         self.cluster, self.region = cluster, region
         self.directory = os.path.join(cluster.directory, region)
-        self.http_port, self.stream_port, self.gossip_port = free_port(), free_port(), free_port()
+        self.http_port, self.gossip_port = free_port(), free_port()
         self.key_file = os.path.join(self.directory, "key")
         self.log_path = os.path.join(self.directory, "node.log")
         self.seeds, self.extra, self.process, self.starts = [], {}, None, 0
@@ -70,7 +70,6 @@ class Node:
         """What the node is started with; a value of None leaves the setting out."""
         settings = {
             "SERVER_ADDR": f"127.0.0.1:{self.http_port}",
-            "STREAM_ADDR": f"127.0.0.1:{self.stream_port}",
             "GOSSIP_ADDR": f"127.0.0.1:{self.gossip_port}",
             "GS_REGION": self.region,
             "GS_SEEDS": ",".join(self.seeds),

@@ -36,7 +36,7 @@ def commit_together(node, aggregate, *events):
 
 def listen(node, sub, *aggregates, **more):
     """A new connection with the live query "q"."""
-    socket = WebSocket(node.stream_port, player(sub), timeout=60)
+    socket = WebSocket(node.http_port, player(sub), timeout=60)
     socket.subscribe("q", *aggregates, **more)
     return socket
 

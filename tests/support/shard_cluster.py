@@ -4,7 +4,7 @@
         sharded.routers["eu-west"].call("GET", "/state/player/" + id_in(2, 3))
         sharded.shards[2]["eu-west"].kill()
 
-One token serves all shards. A router serves HTTP and /stream on the same port.
+One token serves all shards.
 """
 import contextlib, itertools, os, pathlib, re, signal, subprocess, tempfile, zlib
 
@@ -27,7 +27,7 @@ def id_in(shard, shards, prefix="p"):
 
 def addresses_of(*nodes):
     """The addresses of a shard's one or two processes, as the router's list has them."""
-    return " ".join(f"127.0.0.1:{node.http_port} 127.0.0.1:{node.stream_port}" for node in nodes)
+    return " standby ".join(f"127.0.0.1:{node.http_port}" for node in nodes)
 
 
 class Router:
@@ -115,8 +115,8 @@ class RegionProxy(Router):
     """HAProxy with haproxy.cfg itself, for a region without shards. `addresses` has one text."""
 
     def __init__(self, addresses, **settings):
-        names = ("GS_PROXY_NODE", "GS_PROXY_STREAM", "GS_PROXY_NODE_B", "GS_PROXY_STREAM_B")
-        super().__init__(addresses, **dict(zip(names, addresses[0].split())), **settings)
+        names = ("GS_PROXY_NODE", "GS_PROXY_NODE_B")
+        super().__init__(addresses, **dict(zip(names, addresses[0].split(" standby "))), **settings)
 
     def generate(self, addresses):
         return GENERATOR.with_name("haproxy.cfg").read_text(encoding="utf-8")

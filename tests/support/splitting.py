@@ -64,7 +64,7 @@ def _copy_node(node, successor, copied_url):
     other.cluster, other.process, other.starts = successor, None, 0
     other.directory = os.path.join(successor.directory, node.region)
     other.log_path = os.path.join(other.directory, "node.log")
-    other.http_port, other.stream_port, other.gossip_port = free_port(), free_port(), free_port()
+    other.http_port, other.gossip_port = free_port(), free_port()
     other.extra = _inherited(node.extra)
     os.makedirs(os.path.join(other.directory, "data"))
     url = settings.get("DATABASE_URL", f"sqlite:{settings['GS_DATA_DIR']}/globalstate.db")

@@ -18,7 +18,7 @@ def add_process(node, name, **settings):
     other = copy.copy(node)
     other.directory = f"{node.directory}-{name}"
     other.log_path = os.path.join(other.directory, "node.log")
-    other.http_port, other.stream_port, other.gossip_port = free_port(), free_port(), free_port()
+    other.http_port, other.gossip_port = free_port(), free_port()
     other.extra, other.process = {**node.extra, **settings}, None
     os.makedirs(other.directory)
     node.cluster.nodes[f"{node.region}-{name}"] = other

@@ -18,7 +18,7 @@ def main() -> None:
     with Cluster(PROGRAM, regions=("eu-west",)) as cluster:
         node = cluster["eu-west"]
         npm.run(FOLDER, "timeout", "60", "node", "client.js", f"http://127.0.0.1:{node.http_port}",
-                f"ws://127.0.0.1:{node.stream_port}/stream", token())
+                f"ws://127.0.0.1:{node.http_port}/stream", token())
 
 
 if __name__ == "__main__":

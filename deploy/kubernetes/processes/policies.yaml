@@ -7,7 +7,7 @@ spec:
   selector:
     matchLabels: {app.kubernetes.io/name: globalstate}
 ---
-# The node trusts X-Forwarded-For from the pod network, so only the proxy and Prometheus may reach its client ports.
+# The node trusts X-Forwarded-For from the pod network, so only the proxy and Prometheus may reach its HTTP port.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -18,7 +18,7 @@ spec:
   policyTypes: [Ingress]
   ingress:
     - ports: [{port: gossip}]
-    - ports: [{port: http}, {port: stream}]
+    - ports: [{port: http}]
       from:
         # Kustomize would add a shard's label to matchLabels, but all shards share the proxy.
         - podSelector:

@@ -12,7 +12,6 @@ spec:
 ---
 # Each process has a Service whose address stays the same when the pod moves, so the proxy resolves it only once and
 # no DNS cache delays a hand-over. The proxy checks health itself, and must also reach a pod that is not ready.
-# Only a proxy before release 0.4 uses port 8088.
 apiVersion: v1
 kind: Service
 metadata:
@@ -22,7 +21,6 @@ spec:
   selector: {app.kubernetes.io/name: globalstate, apps.kubernetes.io/pod-index: "0"}
   ports:
     - {name: http, port: 8087, targetPort: http}
-    - {name: stream, port: 8088, targetPort: stream}
 ---
 apiVersion: v1
 kind: Service
@@ -33,7 +31,6 @@ spec:
   selector: {app.kubernetes.io/name: globalstate, apps.kubernetes.io/pod-index: "1"}
   ports:
     - {name: http, port: 8087, targetPort: http}
-    - {name: stream, port: 8088, targetPort: stream}
 ---
 # Other regions dial both processes, and only the active one accepts. A region may need its peers to become ready.
 apiVersion: v1

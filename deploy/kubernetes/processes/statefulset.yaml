@@ -48,7 +48,6 @@ spec:
                 secretKeyRef: {name: globalstate, key: database-url}
           ports:
             - {name: http, containerPort: 8087}
-            - {name: stream, containerPort: 8088}
             - {name: gossip, containerPort: 8089}
           # A start can take 15 minutes, because it replays the log since the last checkpoint.
           startupProbe:

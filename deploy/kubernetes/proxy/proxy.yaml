@@ -36,12 +36,11 @@ spec:
           # Without -n, HAProxy sizes its tables by the open-file limit, which can be a billion in a container.
           args: [haproxy, -db, -n, "8000", -f, /usr/lib/globalstate/haproxy.cfg]
           env:
-            - {name: GS_PROXY_PLAIN, value: ":8087,:8088"}
+            - {name: GS_PROXY_PLAIN, value: ":8087"}
             - {name: GS_PROXY_NODE, value: "globalstate-a:8087"}
             - {name: GS_PROXY_NODE_B, value: "globalstate-b:8087"}
           ports:
             - {name: http, containerPort: 8087}
-            - {name: stream, containerPort: 8088}
           # The proxy stays ready while both processes are down, so that clients get its 503 responses.
           readinessProbe:
             tcpSocket: {port: http}
@@ -67,7 +66,7 @@ spec:
         - name: tmp
           emptyDir: {}
 ---
-# Game servers connect to port 8087 of this Service. Port 8088 is for client libraries before release 0.4.
+# Game servers connect to port 8087 of this Service.
 apiVersion: v1
 kind: Service
 metadata:
@@ -76,7 +75,6 @@ spec:
   selector: {app.kubernetes.io/name: globalstate-proxy}
   ports:
     - {name: http, port: 8087, targetPort: http}
-    - {name: stream, port: 8088, targetPort: stream}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

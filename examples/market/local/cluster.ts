@@ -19,14 +19,13 @@ const LOG_LINES = 10;
 interface Region {
     name: string;
     location: string;
-    /** The HTTP port. WebSocket and replication use the next two ports. */
+    /** The HTTP port. Replication uses this port + 2. */
     port: number;
     url: string;
-    stream: string;
 }
 
 /** The page's view of one region. */
-export interface RegionStatus extends Pick<Region, "name" | "url" | "stream"> {
+export interface RegionStatus extends Pick<Region, "name" | "url"> {
     isolated: boolean;
     /** The number of events that other regions have and this one does not. */
     missing: number;
@@ -52,8 +51,7 @@ export class Cluster {
     constructor(private readonly program: string, private readonly pagePort: number) {
         this.regions = Object.entries(PLACES).map(([name, location], index) => {
             const port = pagePort + 1 + 3 * index;
-            const [url, stream] = [`http://127.0.0.1:${port}`, `ws://127.0.0.1:${port + 1}/stream`];
-            return { name, location, port, url, stream };
+            return { name, location, port, url: `http://127.0.0.1:${port}` };
         });
         this.failure.catch(() => {}); // it also rejects after stop()
     }
@@ -90,8 +88,8 @@ export class Cluster {
             (await gs.api.getCluster()).vector));
         const origins = [...new Set(vectors.flatMap(Object.keys))];
         const newest = (origin: string): number => Math.max(...vectors.map((vector) => vector[origin] ?? 0));
-        return this.regions.map(({ name, url, stream }, index) => ({
-            name, url, stream,
+        return this.regions.map(({ name, url }, index) => ({
+            name, url,
             isolated: this.network.isIsolated(name),
             missing: origins.reduce((sum, origin) => sum + newest(origin) - (vectors[index]?.[origin] ?? 0), 0),
         }));
@@ -119,8 +117,7 @@ export class Cluster {
         const node = spawn(this.program, ["serve"], { cwd: this.#folder, stdio: ["ignore", log, log], env: {
             GS_REGION: name, GS_LOCATION: location, GS_KEY_FILE: `${name}.key`, GS_TRUST_FILE: "trust",
             GS_DATA_DIR: name, GS_WITNESS_DIR: "off", JWT_SECRET: this.secret,
-            SERVER_ADDR: `127.0.0.1:${port}`, STREAM_ADDR: `127.0.0.1:${port + 1}`,
-            GOSSIP_ADDR: `127.0.0.1:${port + 2}`, GS_SEEDS: seeds.join(","),
+            SERVER_ADDR: `127.0.0.1:${port}`, GOSSIP_ADDR: `127.0.0.1:${port + 2}`, GS_SEEDS: seeds.join(","),
             GS_ADVERTISE_ADDR: "off", // otherwise the nodes would connect directly and bypass the forwarders
             GS_CORS_ORIGINS: `http://127.0.0.1:${this.pagePort} http://localhost:${this.pagePort}`,
         } });
@@ -149,8 +146,8 @@ export class Cluster {
         }
     }
 
-    #client({ url, stream }: Region, token: string): GlobalState {
-        const gs = new GlobalState({ regions: [{ url, stream }], token, WebSocket });
+    #client({ url }: Region, token: string): GlobalState {
+        const gs = new GlobalState({ regions: [{ url }], token, WebSocket });
         this.#clients.push(gs);
         return gs;
     }

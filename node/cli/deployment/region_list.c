@@ -56,7 +56,7 @@ static int read_extra(const char *word, struct gs_listed_region *region, struct 
 
 static bool has_taken_port(const struct gs_listed_region *region) {
     const char *port = strrchr(region->address, ':');
-    return strcmp(port, gs_listed_proxy_port(region)) == 0 || strcmp(port, ":8087") == 0 || strcmp(port, ":8088") == 0;
+    return strcmp(port, gs_listed_proxy_port(region)) == 0 || strcmp(port, ":8087") == 0;
 }
 
 static int read_line(char *line, struct gs_region_list *list, struct gs_problem *problem) {
@@ -84,7 +84,7 @@ static int read_line(char *line, struct gs_region_list *list, struct gs_problem 
     }
     if (error == 0 && has_taken_port(&region)) {
         error = gs_problem_set(problem, GS_EINVAL, NULL,
-                               "the second column's port is for replication, and must differ from 8087, 8088 and the "
+                               "the second column's port is for replication, and must differ from 8087 and the "
                                "port of the clients' URL");
     }
     for (const struct gs_listed_region *other = list->regions; error == 0 && other < list->regions + list->count;

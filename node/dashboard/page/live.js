@@ -16,19 +16,10 @@ const REST = 3;
 
 /** @param {AbortSignal} signal @returns {Promise<WebSocket | null>}  null: there are no streams to be had */
 async function connect(signal) {
-  const port = (await get("/health", signal)).checks?.stream?.port;
-  if (!port) return null;
-  if (shard.isRouter) return dial(location.origin.replace(/^http/, "ws"), signal);
-  // A proxy that does not forward WebSockets may still expose the stream address.
-  const scheme = location.protocol === "https:" ? "wss" : "ws";
-  return await dial(`${scheme}://${location.host}`, signal) ?? dial(`${scheme}://${location.hostname}:${port}`, signal);
-}
-
-/** @param {string} origin @param {AbortSignal} signal @returns {Promise<WebSocket | null>} */
-async function dial(origin, signal) {
+  if ((await get("/health", signal)).checks?.stream?.status !== "ok") return null;
   const query = new URLSearchParams(shard.count > 0 ? { shard: String(shard.index) } : {});
   if (!open.value || token()) query.set("ticket", (await call("POST", "/stream/ticket", undefined, { signal })).ticket);
-  const socket = new WebSocket(`${origin}/stream${String(query) && `?${query}`}`);
+  const socket = new WebSocket(`${location.origin.replace(/^http/, "ws")}/stream${String(query) && `?${query}`}`);
   const timer = setTimeout(() => socket.close(), CONNECT_MS);
   await new Promise((resolve) => { socket.onopen = socket.onclose = resolve; });
   clearTimeout(timer);

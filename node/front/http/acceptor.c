@@ -1,6 +1,7 @@
 #define _GNU_SOURCE /* accept4 */
 #include "node/front/http/acceptor.h"
 
+#include "node/base/assertion.h"
 #include "node/front/http/session.h"
 #include "node/front/liveness.h"
 
@@ -79,7 +80,8 @@ static int begin_listening(int socket) {
 }
 
 int gs_http_acceptor_listen(struct gs_http_acceptor *acceptor, struct gs_listen *where, const char *text,
-                            bool is_stream_only, struct gs_problem *problem) {
+                            struct gs_problem *problem) {
+    GS_ASSERT(acceptor->count == 0);
     struct gs_listen_sockets sockets = {-1, -1};
     int error = gs_listen_open(where, text, &sockets, problem);
     if (error != 0) {
@@ -90,17 +92,16 @@ int gs_http_acceptor_listen(struct gs_http_acceptor *acceptor, struct gs_listen 
         sockets.ipv4 = -1;
     }
     const int both[] = {sockets.ipv6, sockets.ipv4};
-    const uint32_t count_before = acceptor->count;
     int reason = 0;
     for (size_t i = 0; i < 2 && reason == 0; i++) {
         if (both[i] >= 0) {
             reason = begin_listening(both[i]);
-            acceptor->listeners[acceptor->count++] = (struct gs_http_listener){
-                .socket = both[i], .port = gs_listen_port(where), .is_stream_only = is_stream_only};
+            acceptor->listeners[acceptor->count++] =
+                (struct gs_http_listener){.socket = both[i], .port = gs_listen_port(where)};
         }
     }
     if (reason != 0) {
-        acceptor->count = count_before;
+        acceptor->count = 0;
         gs_listen_close(&sockets);
     }
     if (reason == EADDRINUSE) {

@@ -17,20 +17,19 @@ struct gs_http_listener {
     uv_poll_t poll; /* first, so that its callback can find the listener */
     int socket;     /* owned */
     uint16_t port;
-    bool is_stream_only;
 };
 
 struct gs_http_acceptor {
     struct gs_http_server *server;        /* NULL while the acceptor is not running */
-    struct gs_http_listener listeners[4]; /* two addresses, each with IPv4 and IPv6 */
+    struct gs_http_listener listeners[2]; /* for IPv6 and IPv4 */
     uint32_t count;
     uv_timer_t pause;
 };
 
 /* Listens on the address `where`, which was parsed from `text`. Replaces a port of 0 in `where` with the actual port.
- * With `is_stream_only`, the address serves only WebSockets. Returns 0, GS_EBUSY or GS_EIO. */
+ * Returns 0, GS_EBUSY or GS_EIO. */
 int gs_http_acceptor_listen(struct gs_http_acceptor *acceptor, struct gs_listen *where, const char *text,
-                            bool is_stream_only, struct gs_problem *problem);
+                            struct gs_problem *problem);
 /* Begins to accept connections on the server's first event loop, whose thread must not be running yet. Returns 0 or
  * GS_EIO. */
 int gs_http_acceptor_start(struct gs_http_server *server);

@@ -46,13 +46,12 @@ struct gs_http_connection {
     struct gs_unsent unsent; /* counts `output` toward a player's limit of unsent bytes */
     bool streaming;          /* the response is a stream, so a partial send does not restart the send timeout */
 
-    bool is_stream_only; /* the connection was accepted at STREAM_ADDR, which serves only WebSockets */
-    bool has_served;     /* the connection has served at least one request */
-    bool surplus;        /* it was accepted above the connection limit */
-    bool ended;          /* the client sends nothing more */
-    bool broken;         /* nothing can be sent or received */
-    bool closes;         /* the connection closes after the current response */
-    bool lingers;        /* the client may still be sending when the connection closes */
+    bool has_served; /* the connection has served at least one request */
+    bool surplus;    /* it was accepted above the connection limit */
+    bool ended;      /* the client sends nothing more */
+    bool broken;     /* nothing can be sent or received */
+    bool closes;     /* the connection closes after the current response */
+    bool lingers;    /* the client may still be sending when the connection closes */
 
     uint64_t liveness_ms; /* when to check next whether the client of a streamed response is dead */
     struct gs_departure departure;

@@ -60,7 +60,6 @@ struct gs_http_server {
     struct gs_service *service; /* borrowed */
     struct gs_upgrade_handler websockets;
     uint16_t port;
-    uint16_t stream_port; /* of the second listener; 0: there is none */
     uint32_t limits_ms[GS_HTTP_WAIT_KINDS];
     uint32_t connections_max;
     int descriptors_max;

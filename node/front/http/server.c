@@ -18,43 +18,18 @@ static uint32_t at_most(uint32_t value, uint32_t most) {
     return value < most ? value : most;
 }
 
-static int parse_address(const struct gs_service *service, const char *text, struct gs_listen *ret_where,
-                         struct gs_problem *problem) {
-    int error = gs_listen_parse(text, ret_where, problem);
-    if (error == 0 && !gs_service_authenticates(service) && !gs_listen_is_loopback(ret_where)) {
-        error = gs_problem_set(problem, GS_EINVAL, NULL,
-                               "GS_AUTH=off requires a loopback address: listen on 127.0.0.1:%u instead of %s",
-                               (unsigned)gs_listen_port(ret_where), text);
-    }
-    return error;
-}
-
 static int check_config(const struct gs_http_config *config, struct gs_listen *ret_where, struct gs_problem *problem) {
     if (config->threads > GS_HTTP_THREADS_MAX) {
         return gs_problem_set(problem, GS_EINVAL, NULL, "%u HTTP threads are configured; the maximum is %d",
                               (unsigned)config->threads, GS_HTTP_THREADS_MAX);
     }
-    return parse_address(config->service, config->listen, ret_where, problem);
-}
-
-static int listen_at(struct gs_http_acceptor *acceptor, struct gs_listen *where, const char *text, bool is_stream_only,
-                     bool may_vary, struct gs_problem *problem) {
-    const int error = gs_http_acceptor_listen(acceptor, where, text, is_stream_only, problem);
-    if (error != GS_EBUSY || !may_vary) {
-        return error;
+    int error = gs_listen_parse(config->listen, ret_where, problem);
+    if (error == 0 && !gs_service_authenticates(config->service) && !gs_listen_is_loopback(ret_where)) {
+        error = gs_problem_set(problem, GS_EINVAL, NULL,
+                               "GS_AUTH=off requires a loopback address: listen on 127.0.0.1:%u instead of %s",
+                               (unsigned)gs_listen_port(ret_where), config->listen);
     }
-    where->ipv4.sin_port = where->ipv6.sin6_port = 0;
-    return gs_http_acceptor_listen(acceptor, where, text, is_stream_only, problem);
-}
-
-/* Returns the port, or 0 after an error. */
-static uint16_t listen_for_streams(struct gs_http_acceptor *acceptor, const struct gs_http_config *config) {
-    struct gs_listen where;
-    const char *text = config->stream_listen;
-    int error = parse_address(config->service, text, &where, config->stream_problem);
-    error = error != 0 ? error
-                       : listen_at(acceptor, &where, text, true, config->stream_port_may_vary, config->stream_problem);
-    return error == 0 ? gs_listen_port(&where) : 0;
+    return error;
 }
 
 static void write_metrics(void *context, struct gs_buffer *out) {
@@ -130,12 +105,12 @@ static int open_server(struct gs_http_server *server, const struct gs_http_confi
     if (server->loops == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the HTTP server");
     }
-    int error = listen_at(&server->acceptor, where, config->listen, false, config->port_may_vary, problem);
-    server->port = gs_listen_port(where);
-    if (error == 0 && config->stream_listen != NULL) {
-        server->stream_port = listen_for_streams(&server->acceptor, config);
-        gs_service_set_stream_port(server->service, server->stream_port != 0 ? server->stream_port : server->port);
+    int error = gs_http_acceptor_listen(&server->acceptor, where, config->listen, problem);
+    if (error == GS_EBUSY && config->port_may_vary) {
+        where->ipv4.sin_port = where->ipv6.sin6_port = 0;
+        error = gs_http_acceptor_listen(&server->acceptor, where, config->listen, problem);
     }
+    server->port = gs_listen_port(where);
     if (error == 0) {
         error =
             gs_http_workers_start(&server->workers, server->service, at_most(threads, GS_HTTP_WORKERS_MAX), problem);
@@ -171,10 +146,6 @@ int gs_http_server_start(const struct gs_http_config *config, struct gs_http_ser
 
 uint16_t gs_http_server_port(const struct gs_http_server *server) {
     return server->port;
-}
-
-uint16_t gs_http_server_stream_port(const struct gs_http_server *server) {
-    return server->stream_port;
 }
 
 /* After a failed start, a loop may have no thread. It then runs here, to close its handles. */

@@ -32,11 +32,7 @@ struct gs_http_config {
     uint32_t idle_timeout_ms;
     struct gs_service *service;           /* borrowed until gs_http_server_stop returns */
     struct gs_upgrade_handler websockets; /* takes the connections that ask for /stream */
-    /* A second address, which serves only /stream, or NULL. If it is unusable, the server starts without it and sets
-     * `stream_problem`. */
-    const char *stream_listen;
-    bool port_may_vary, stream_port_may_vary; /* any free port replaces one that is in use */
-    struct gs_problem *stream_problem;
+    bool port_may_vary;                   /* any free port replaces one that is in use */
 };
 
 /* For gs_service_config.waits_max: each kind of long wait may take a quarter of the requests in progress. */
@@ -49,8 +45,6 @@ static inline uint32_t gs_http_waits_max(const struct gs_http_config *config) {
 int gs_http_server_start(const struct gs_http_config *config, struct gs_http_server **ret_server,
                          struct gs_problem *problem);
 uint16_t gs_http_server_port(const struct gs_http_server *server);
-/* The port of the second address, or 0. */
-uint16_t gs_http_server_stream_port(const struct gs_http_server *server);
 /* Stops listening, closes the idle connections, sends the responses of the requests that have arrived, and joins the
  * threads. Slow clients get two seconds. Call gs_service_stop first, which ends the requests that wait; a command that
  * the core has is awaited. NULL is allowed. */

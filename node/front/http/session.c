@@ -246,7 +246,6 @@ void gs_http_session_start(struct gs_http_loop *loop, const struct gs_http_liste
     connection->socket = socket;
     connection->surplus = displaces;
     connection->caller = (struct gs_caller){.peer = connection->peer, .port = listener->port};
-    connection->is_stream_only = listener->is_stream_only;
     connection->wake_up = (struct gs_message){.mailbox = &loop->mailbox, .deliver = on_arrival, .context = connection};
     gs_ring_init(&connection->wait, connection);
     gs_message_post(&connection->wake_up);

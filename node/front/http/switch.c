@@ -6,10 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-static const char stream_path[] = "/stream";
-
 bool gs_http_expects_switch(const struct gs_http_exchange *exchange) {
-    return exchange->connection->is_stream_only || strcmp(exchange->head.path, stream_path) == 0;
+    return strcmp(exchange->head.path, "/stream") == 0;
 }
 
 static bool lists_token(const struct gs_http_head *head, const char *name, const char *token) {
@@ -24,19 +22,9 @@ static bool lists_token(const struct gs_http_head *head, const char *name, const
     return found;
 }
 
-/* Clients of earlier releases may append the path to an address that ends in a slash. */
-static bool is_stream_path(const char *path) {
-    return strcmp(path + strspn(path, "/"), stream_path + 1) == 0;
-}
-
 static int check_request(const struct gs_http_exchange *exchange, struct gs_problem *problem) {
     const struct gs_http_head *head = &exchange->head;
     const struct gs_http_server *server = exchange->connection->loop->server;
-    if (!is_stream_path(head->path)) {
-        return gs_problem_set(
-            problem, GS_EROUTE, NULL,
-            "this port serves only WebSocket connections, at /stream (STREAM_ADDR); the REST API is at SERVER_ADDR");
-    }
     if (server->websockets.accept == NULL) {
         return gs_problem_set(problem, GS_EROUTE, NULL, "this node serves no WebSockets, because STREAM_ADDR is off");
     }

@@ -4,8 +4,7 @@
 
 #include "node/front/http/exchange.h"
 
-/* True if the request must be a WebSocket handshake, because its path is /stream or it arrived at the port that serves
- * only WebSockets. */
+/* True if the request must be a WebSocket handshake, because its path is /stream. */
 bool gs_http_expects_switch(const struct gs_http_exchange *exchange);
 
 /* Checks a WebSocket handshake, and passes its socket to the WebSocket server. On success, ends the exchange and the

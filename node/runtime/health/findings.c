@@ -46,7 +46,7 @@ static const struct kind {
     {"gossip_exposed", WARNING, "anybody can connect to that port, although only a trusted key gets further",
      "set GOSSIP_ADDR, and restart the node"},
     {"http_exposed", WARNING, "tokens and data can cross the network unencrypted",
-     "set SERVER_ADDR and STREAM_ADDR to addresses on 127.0.0.1, and restart the node"},
+     "set SERVER_ADDR to an address on 127.0.0.1, and restart the node"},
     {"metrics_public", CHECK, "anybody can read the names of actions and subscriptions",
      "set GS_PROXY_METRICS_FROM, and restart globalstate-proxy"},
     {"probe_failed", CHECK, "clients of that region cannot write, or cannot read what others have written",

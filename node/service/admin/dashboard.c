@@ -5,48 +5,10 @@
 #include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
-#include <stdio.h>
-
-enum { POLICY_SIZE = 512 };
-
-/* Returns the Host header's name without its port. The result is empty if a Content-Security-Policy could misread it,
- * as with an IPv6 address. */
-static struct gs_slice find_host(const struct gs_request *request) {
-    struct gs_slice value = {0};
-    struct gs_slice host = {0};
-    struct gs_fault ignored = {0};
-    (void)gs_request_header(request, "Host", &value, &ignored);
-    if (!gs_slice_next(&value, ':', &host) || host.length > 253) {
-        return (struct gs_slice){0};
-    }
-    for (size_t i = 0; i < host.length; i++) {
-        uint8_t c = host.bytes[i];
-        bool known = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '-';
-        if (!known) {
-            return (struct gs_slice){0};
-        }
-    }
-    return host;
-}
-
-/* The policy allows only the dashboard's own scripts and styles and requests to this node's two ports, whatever the
- * displayed state contains. */
-static const char *write_policy(struct gs_request *request) {
-    char *text = gs_arena_alloc(&request->arena, POLICY_SIZE);
-    struct gs_slice host = find_host(request);
-    unsigned port = atomic_load_explicit(&request->service->stream_port, memory_order_relaxed);
-    if (text == NULL) {
-        return NULL;
-    }
-    int length = snprintf(text, POLICY_SIZE,
-                          "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; base-uri "
-                          "'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'");
-    if (host.length > 0 && port != 0) {
-        snprintf(text + length, POLICY_SIZE - (size_t)length, " ws://%.*s:%u wss://%.*s:%u", (int)host.length,
-                 (const char *)host.bytes, port, (int)host.length, (const char *)host.bytes, port);
-    }
-    return text;
-}
+/* The policy allows only the dashboard's own scripts and styles and requests to its own origin, whatever the displayed
+ * state contains. */
+static const char policy[] = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; base-uri "
+                             "'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'";
 
 static bool takes_gzip(const struct gs_request *request) {
     struct gs_slice list = {0};
@@ -67,10 +29,7 @@ static int respond(struct gs_request *request, struct gs_slice name, struct gs_r
     if (file == NULL) {
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "the dashboard has no such file");
     }
-    response->policy = write_policy(request);
-    if (response->policy == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
+    response->policy = policy;
     response->shared = "no-cache"; /* browsers must revalidate, because an upgrade changes the page */
     response->content_type = file->type;
     response->status = gs_request_if_none_match(request, file->etag) ? 304 : 200;

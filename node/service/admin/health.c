@@ -190,13 +190,9 @@ static void write_cache(const struct gs_node_status *node, struct gs_buffer *out
     gs_json_end_object(out);
 }
 
-/* Pages ask here where to connect to. */
-static void write_stream(unsigned port, struct gs_buffer *out) {
+static void write_stream(bool has_streams, struct gs_buffer *out) {
     gs_json_object(out, "stream");
-    gs_json_text(out, "status", port == 0 ? "off" : "ok");
-    if (port != 0) {
-        gs_json_uint(out, "port", port);
-    }
+    gs_json_text(out, "status", has_streams ? "ok" : "off");
     gs_json_end_object(out);
 }
 
@@ -211,7 +207,7 @@ static void write_lease(const struct gs_health *health, struct gs_buffer *out) {
     gs_json_end_object(out);
 }
 
-static void write_checks(const struct gs_health *health, unsigned stream_port, struct gs_buffer *out) {
+static void write_checks(const struct gs_health *health, bool has_streams, struct gs_buffer *out) {
     const struct gs_node_status *node = &health->node;
     gs_json_object(out, "checks");
     write_store(node, out);
@@ -219,7 +215,7 @@ static void write_checks(const struct gs_health *health, unsigned stream_port, s
     write_cache(node, out);
     write_gossip(health, out);
     write_clock(node, out);
-    write_stream(stream_port, out);
+    write_stream(has_streams, out);
     if (health->has_lease) {
         write_lease(health, out);
     }
@@ -276,7 +272,7 @@ int gs_handle_get_health(struct gs_request *request, struct gs_response *respons
     (void)fault;
     gs_health_read(request->service, &health);
     write_head(request, &health, gs_health_status(&health), &response->body);
-    write_checks(&health, atomic_load_explicit(&request->service->stream_port, memory_order_relaxed), &response->body);
+    write_checks(&health, request->service->has_streams, &response->body);
     gs_health_write_conditions(&health.node, &response->body);
     gs_json_end_object(&response->body);
     response->status = health.live ? 200 : 503;

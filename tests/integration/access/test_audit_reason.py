@@ -116,10 +116,10 @@ class OnSqlite(unittest.TestCase):
         self.assertEqual({reader.call("GET", "/state", None, because("x"), writer).status for _ in range(50)}, {200})
 
     def test_websocket(self):
-        WebSocket(self.node.stream_port, token("listener"), headers=because(TEXT)).socket.close()
+        WebSocket(self.node.http_port, token("listener"), headers=because(TEXT)).socket.close()
         self.assertEqual([(e["target"], e["reason"]) for e in self.entries("subject=listener")], [("/stream", TEXT)])
         with self.assertRaises(Refused) as rejected:
-            WebSocket(self.node.stream_port, headers={"Audit-Reason": "100%"})
+            WebSocket(self.node.http_port, headers={"Audit-Reason": "100%"})
         self.assertEqual((rejected.exception.status, rejected.exception.json["field"]), (400, "Audit-Reason"))
 
 

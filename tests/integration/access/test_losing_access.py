@@ -121,7 +121,7 @@ class LosingAccess(unittest.TestCase):
             with self.subTest(lost):
                 sub = next(NAMES)
                 large, *names = (self.create(type, sub) for type in ("match", "match", "lobby", lost))
-                socket = self.enterContext(WebSocket(self.eu.stream_port, player(sub), receive_buffer=4096, timeout=60))
+                socket = self.enterContext(WebSocket(self.eu.http_port, player(sub), receive_buffer=4096, timeout=60))
                 socket.subscribe("q", large, *names, names[-1], content="changes")
                 self.assertIn("snapshot", socket.receive())
                 for letter in "abcdefghijkl":  # more than the sockets buffer

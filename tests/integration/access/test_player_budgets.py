@@ -61,7 +61,7 @@ class Base(unittest.TestCase):
         return self.node.call("GET", f"/state/{self.room}{query}", None, headers, player(sub or self.sub))
 
     def connect(self, **more):
-        return self.enterContext(WebSocket(self.node.stream_port, player(self.sub), timeout=60, **more))
+        return self.enterContext(WebSocket(self.node.http_port, player(self.sub), timeout=60, **more))
 
     def head(self, more="", sub=None):
         return (f"GET /state/{self.room} HTTP/1.1\r\nHost: a\r\n{more}"

@@ -177,7 +177,7 @@ class Reads(Base):
     def test_responses_are_redacted(self):
         self.assertLessEqual({"conflicts", "rights"}, set(self.node.call("GET", "/state/" + self.guild).json))
         patch(self.node, self.guild, op("set", "/rights", value="a field"))
-        with WebSocket(self.node.stream_port, player(ADA)) as socket:
+        with WebSocket(self.node.http_port, player(ADA)) as socket:
             documents = [self.get(ADA, self.guild + query).json for query in ("", "?fields=/gold", "?outline=9")] + [
                 *self.read(ADA, self.guild, self.guild).json["items"], self.write(ADA, VOLUME).json,
                 socket.call("GET", "/state/" + self.guild)["body"]]
@@ -274,7 +274,7 @@ class Writes(Base):
     def test_pipelined_writes_see_each_other(self):
         spend = ("PATCH", "/state/" + self.guild, {"ops": [op("increment", "/gold", by=-1)]})
         leave = ("PATCH", "/state/" + self.guild, {"ops": [op("remove", "/members", value=BOB)]})
-        with WebSocket(self.node.stream_port, player(BOB)) as socket:
+        with WebSocket(self.node.http_port, player(BOB)) as socket:
             self.assertEqual([each["status"] for each in socket.pipeline(spend, leave, spend, spend)],
                              [200, 204, 403, 403])
 
@@ -344,7 +344,7 @@ class Live(Base):
     def test_changes_are_redacted_and_not_shared_with_servers(self):
         sockets = {}
         for content in ("state", "changes", "none", "versions"):
-            server = self.enterContext(WebSocket(self.node.stream_port))
+            server = self.enterContext(WebSocket(self.node.http_port))
             server.subscribe("q", self.guild, content=content)
             sockets[content] = (server, self.listen(BOB, content=content))
             self.assertIn("snapshot", server.receive())
@@ -383,7 +383,7 @@ class Live(Base):
         for content in ("state", "changes", "none", "versions"):
             name = f"{self.type}/{content}"
             patch(self.node, name, VOLUME)
-            with self.subTest(content), WebSocket(self.node.stream_port) as socket:
+            with self.subTest(content), WebSocket(self.node.http_port) as socket:
                 socket.subscribe("q", name, self.guild, content=content)
                 socket.receive_snapshots("q")
                 succeed(self.node.call("POST", f"/state/{name}/erase", {"reason": "on request"}))
@@ -418,7 +418,7 @@ class Live(Base):
         name, schema = self.type + "/one", {"access": {"read": ["/owner"]}}
         put_schema(self.node, self.type, schema)
         patch(self.node, name, op("set", "/owner", value=BOB))
-        socket = self.enterContext(WebSocket(self.node.stream_port, player(BOB), receive_buffer=4096, timeout=60))
+        socket = self.enterContext(WebSocket(self.node.http_port, player(BOB), receive_buffer=4096, timeout=60))
         socket.subscribe("q", name, content="changes")
         self.assertIn("snapshot", socket.receive())
         for letter in "abcdefghijklmnop":  # more than the sockets buffer
@@ -446,7 +446,7 @@ class Live(Base):
         self.assertEqual([socket.receive()["change"]["ops"] for socket in (resumed, fresh)], [[VOLUME]] * 2)
 
     def test_a_token_cannot_be_exchanged_for_a_server_with_the_same_subject(self):
-        with WebSocket(self.node.stream_port, token("player:" + EVE)) as socket:
+        with WebSocket(self.node.http_port, token("player:" + EVE)) as socket:
             socket.send(token=player(EVE))
             self.assertEqual(socket.receive()["error"]["code"], "forbidden")
 
@@ -472,7 +472,7 @@ class Limits(Base):
 
     def connect(self, sub):
         try:
-            return self.enterContext(WebSocket(self.node.stream_port, player(sub)))
+            return self.enterContext(WebSocket(self.node.http_port, player(sub)))
         except Refused as refused:
             return refused.status
 
@@ -493,7 +493,7 @@ class Limits(Base):
         others = [self.connect(f"player-{number}") for number in range(5)]
         self.assertEqual([each for each in own + others if isinstance(each, int)], [503])
         for _ in range(4):
-            self.enterContext(WebSocket(self.node.stream_port))
+            self.enterContext(WebSocket(self.node.http_port))
         own[0].send_frame(PING, b"")
         self.assertEqual(own[0].read_frame(), (PONG, b""))
         own.append(self.connect(ADA))  # It replaces the socket that has been silent longest, although the node is full.
@@ -546,10 +546,10 @@ class Limits(Base):
         responses = [ask(ADA, number) for number in range(9)]
         self.assertEqual([response.status for response in responses + [ask(BOB, 0)]], [201] * 8 + [429, 201])
         path = "/stream?ticket=" + responses[3].json["ticket"]
-        with WebSocket(self.node.stream_port, path=path, headers={"Authorization": None}) as socket:
+        with WebSocket(self.node.http_port, path=path, headers={"Authorization": None}) as socket:
             socket.subscribe("q", self.guild)
             self.assert_redacted(socket.receive()["snapshot"])
-        self.assertRaises(Refused, WebSocket, self.node.stream_port, path=path, headers={"Authorization": None})
+        self.assertRaises(Refused, WebSocket, self.node.http_port, path=path, headers={"Authorization": None})
         self.assertEqual([ask(ADA, 0).status for _ in range(2)], [201, 429])
 
     def test_requests_in_progress(self):

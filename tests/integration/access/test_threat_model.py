@@ -41,10 +41,9 @@ class ThreatModel(unittest.TestCase):
                 if response.status != 401:
                     seen.add((method, pattern))
         self.assertEqual(seen, {(method, path) for method in ("get", "head") for path in OPEN_PATHS})
-        for port in (self.node.http_port, self.node.stream_port):
-            with self.assertRaises(Refused) as refused:
-                WebSocket(port, headers={"Authorization": None})
-            self.assertEqual(refused.exception.status, 401)
+        with self.assertRaises(Refused) as refused:
+            WebSocket(self.node.http_port, headers={"Authorization": None})
+        self.assertEqual(refused.exception.status, 401)
 
     def test_a_writer_cannot_choose_its_actor_or_region(self):
         bearer, count = token("game-7", "admin", actor="other"), [op("increment", "/n", by=1)]

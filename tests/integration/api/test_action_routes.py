@@ -169,7 +169,7 @@ class OneRegion(unittest.TestCase):
 
     def test_only_admin_reads_or_writes_a_source(self):
         node, bearer = self.node, token("almost", NOT_ADMIN)
-        socket = self.enterContext(WebSocket(node.stream_port, bearer, timeout=60))
+        socket = self.enterContext(WebSocket(node.http_port, bearer, timeout=60))
         define(node, "odds", "-- ODDS 1")
         socket.subscribe("q", "gs.action/*", "marker/*")
         seen = socket.receive_snapshots("q")
@@ -273,7 +273,7 @@ class OneRegion(unittest.TestCase):
         self.assertIn("PUT /actions/{}", audit("kind=admin&target=/actions/count"))
 
     def test_websocket_and_message_pack(self):
-        socket = self.enterContext(WebSocket(self.node.stream_port, player("ws"), timeout=60))
+        socket = self.enterContext(WebSocket(self.node.http_port, player("ws"), timeout=60))
         requests = [("POST", "/actions/count", {}, {"Idempotency-Key": f"k{i}"}) for i in range(8)]
         for _ in range(2):
             self.assertEqual([each["body"]["result"]["n"] for each in socket.pipeline(*requests)], [*range(1, 9)])

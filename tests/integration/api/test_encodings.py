@@ -75,7 +75,7 @@ class Encodings(unittest.TestCase):
     def test_websocket_messages(self):
         text = json.dumps({"subscribe": {"id": "s", "aggregates": [{"type": "player", "id": "c"}]}}) + "\n"
         for data, name in [(windows(text), "snapshot"), *foreign(text)]:
-            socket = WebSocket(self.node.stream_port, token())
+            socket = WebSocket(self.node.http_port, token())
             self.addCleanup(socket.close)
             socket.send_frame(TEXT, data)
             while name[:6].encode() not in (payload := socket.read_frame()[1]):

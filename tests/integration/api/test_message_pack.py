@@ -47,7 +47,7 @@ class MessagePack(unittest.TestCase):
         cls.node = cls.enterClassContext(Cluster(PROGRAM, regions=["eu-west"]))["eu-west"]
 
     def setUp(self):
-        self.socket = self.enterContext(PackedSocket(self.node.stream_port))
+        self.socket = self.enterContext(PackedSocket(self.node.http_port))
 
     def over_http(self, method, path, body=None, headers=None, **options):
         answer = self.node.call(method, path, body, {**PACKED, **(headers or {})}, **options)

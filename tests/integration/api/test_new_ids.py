@@ -56,7 +56,7 @@ class NewIds(unittest.TestCase):
         cluster[AP].stop()
         cluster[AP].start()
         for node in cluster:
-            with WebSocket(node.stream_port) as socket:
+            with WebSocket(node.http_port) as socket:
                 for n, body in enumerate(bodies):
                     again = socket.call("POST", "/events", body, {"Idempotency-Key": f"k{n}"})
                     self.assertEqual((again["status"], ids(again["body"])), (200, ids(written[n])))

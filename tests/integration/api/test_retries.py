@@ -70,7 +70,7 @@ class Retries(unittest.TestCase):
         wait_for("the drain", lambda: self.eu.call("POST", "/cluster/drain", {"to": US}).status == 200)
 
         self.check_replays("draining")
-        with WebSocket(self.eu.stream_port) as socket:
+        with WebSocket(self.eu.http_port) as socket:
             responses = socket.pipeline(*[(*write, key(n)) for n, write in enumerate(WRITES[:-1])])
         self.assertEqual([each["status"] for each in responses], [200, 204] + [200] * 5)
         again = self.eu.call(*batch).json["events"]

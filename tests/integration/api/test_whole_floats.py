@@ -68,7 +68,7 @@ class WholeFloats(unittest.TestCase):
 
     def test_request_id(self):
         for protocol in ("globalstate", "globalstate.msgpack"):
-            with WebSocket(self.node.stream_port, token(), headers={"Sec-WebSocket-Protocol": protocol}) as socket:
+            with WebSocket(self.node.http_port, token(), headers={"Sec-WebSocket-Protocol": protocol}) as socket:
                 if protocol.endswith("msgpack"):
                     socket.opcode, socket.encode, socket.decode = BINARY, msgpack.packb, msgpack.unpackb
                 socket.send(request={"id": 7.0, "method": "GET", "path": "/state/game/none"})

@@ -59,7 +59,7 @@ class Allocations(unittest.TestCase):
             read = ("GET", "/state/hero/ada")
             for bearer in (token(), player("ada")):
                 wait_for("such reads over HTTP", lambda: count(READS, *read, None, None, bearer) == 0)
-                with WebSocket(node.stream_port, bearer) as socket:
+                with WebSocket(node.http_port, bearer) as socket:
                     wait_for("such reads over a WebSocket",
                              lambda: count(READS, *read, send=lambda *call: socket.call(*call)["status"]) == 0)
                     wait_for("reads without the CPU clock", lambda: count_clock(socket, [read] * READS) < READS / 2)

@@ -56,7 +56,7 @@ class BackgroundWork(unittest.TestCase):
     def test_listeners_do_not_read_the_store(self):
         sockets = []
         for content in ("state", "changes"):
-            sockets.append(self.enterContext(contextlib.closing(WebSocket(self.node.stream_port))))
+            sockets.append(self.enterContext(contextlib.closing(WebSocket(self.node.http_port))))
             sockets[-1].subscribe("s", "player/ada", content=content)
             self.assertIn("snapshot", sockets[-1].receive())
         self.write_and_receive(sockets, 5)

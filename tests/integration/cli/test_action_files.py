@@ -43,8 +43,7 @@ class Case(unittest.TestCase):
         self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.game = self.home / "game"
         self.environment = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
-        self.environment.update(TMPDIR=str(self.home), SERVER_ADDR="127.0.0.1:0", STREAM_ADDR="127.0.0.1:0",
-                                GS_QUEUE_TARGET="0")
+        self.environment.update(TMPDIR=str(self.home), SERVER_ADDR="127.0.0.1:0", GS_QUEUE_TARGET="0")
         self.token = ""
         self.write(GAME)
 

@@ -75,7 +75,7 @@ class Node:
 
 def environment(**settings: str) -> dict[str, str]:
     return {**{name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")},
-            "SERVER_ADDR": "127.0.0.1:0", "STREAM_ADDR": "127.0.0.1:0", "GS_QUEUE_TARGET": "0", **settings}
+            "SERVER_ADDR": "127.0.0.1:0", "GS_QUEUE_TARGET": "0", **settings}
 
 
 @contextlib.contextmanager
@@ -319,7 +319,6 @@ class OwnNodes(unittest.TestCase):
                               env=settings, timeout=120)
         ports = done.stdout.split()
         self.assertEqual((ports[:1], len(set(ports)), done.stderr.count("other_port")), (["8087"], 3, 2), done)
-        self.assertNotIn("no_streams", done.stderr)
 
 
 if __name__ == "__main__":

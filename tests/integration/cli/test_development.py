@@ -21,8 +21,7 @@ class Serve(unittest.TestCase):
     def setUp(self):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.environment = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
-        self.environment.update(TMPDIR=str(self.directory), SERVER_ADDR="127.0.0.1:0", STREAM_ADDR="127.0.0.1:0",
-                                GS_QUEUE_TARGET="0")
+        self.environment.update(TMPDIR=str(self.directory), SERVER_ADDR="127.0.0.1:0", GS_QUEUE_TARGET="0")
 
     @contextlib.contextmanager
     def serve(self, has_token=False, **settings):

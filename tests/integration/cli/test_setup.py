@@ -27,13 +27,12 @@ def contents(folder):
     return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
-def install(folder, node_directory, *ports):
-    """Returns the settings of a region's folder, with only the machine's paths and HTTP ports replaced."""
+def install(folder, node_directory, port):
+    """Returns the settings of a region's folder, with only the machine's paths and HTTP port replaced."""
     text = (folder / "globalstate.env").read_text().replace("/etc/globalstate", str(folder))
     text = text.replace("/var/lib/globalstate", f"{node_directory}/data")
     path = pathlib.Path(node_directory, "installed.env")
-    path.write_text(text.replace(":8087", f":{ports[0]}").replace(":8088", f":{ports[1]}")
-                    .replace("GOSSIP_ADDR=':", "GOSSIP_ADDR='127.0.0.1:"))
+    path.write_text(text.replace(":8087", f":{port}").replace("GOSSIP_ADDR=':", "GOSSIP_ADDR='127.0.0.1:"))
     return path
 
 
@@ -78,7 +77,7 @@ class Setup(unittest.TestCase):
             self.assertEqual({path.stat().st_mode & 0o077 for path in self.out.rglob("*")}, {0})
             cluster.token_file = str(self.out / "admin-token")
             for node in cluster:
-                node.settings = install(self.out / node.region, node.directory, node.http_port, node.stream_port)
+                node.settings = install(self.out / node.region, node.directory, node.http_port)
                 self.assertEqual([one for one in self.check(node.settings) if one["code"] != "database_setup"], [])
                 node.start(wait=False)
             done = run("doctor", "--url", f"http://127.0.0.1:{cluster[US].http_port}", "--wait", "60", "--probe",
@@ -128,7 +127,7 @@ class Setup(unittest.TestCase):
         self.setup(*(f"{region} 127.0.0.1:{free_port()} postgres://gs:{PASSWORD}@127.0.0.1:{free_port()}/gs"
                      for region in REGIONS))
         folder = self.out / EU
-        settings = install(folder, self.root, free_port(), free_port())
+        settings = install(folder, self.root, free_port())
         with settings.open("a") as file:
             file.write("GS_MAX_SKEW=soon\nGS_HTTP_LOG=loud\n")
         proxy = (folder / "proxy.env").read_text()

@@ -101,20 +101,20 @@ class Websocket:
     def read(self, aggregate, bearer, headers=None, source="127.0.0.1"):
         headers = {**(headers or {}), **({} if bearer else {"Authorization": None})}
         try:
-            with WebSocket(self.node.stream_port, bearer, headers=headers, source=source) as connection:
+            with WebSocket(self.node.http_port, bearer, headers=headers, source=source) as connection:
                 return self.query(connection, aggregate)
         except Refused as rejection:
             assert rejection.json["status"] == rejection.status, rejection
             return rejection.json["code"]
 
     def repeat_reads(self, aggregate, bearer):
-        connection = self.cleanups.enter_context(WebSocket(self.node.stream_port, bearer))
+        connection = self.cleanups.enter_context(WebSocket(self.node.http_port, bearer))
         while True:
             yield self.query(connection, aggregate)
 
     def listen(self, kind, bearer, **options):
         # The timeout is shorter than the node's ping interval, which would otherwise restart it forever.
-        connection = self.cleanups.enter_context(WebSocket(self.node.stream_port, bearer, timeout=20, **options))
+        connection = self.cleanups.enter_context(WebSocket(self.node.http_port, bearer, timeout=20, **options))
         assert self.query(connection, kind + "/*") == "ok"
 
         def end():
@@ -150,7 +150,7 @@ class WebsocketRequests(Websocket):
         return self.result(connection.call("GET", "/state/" + aggregate))
 
     def write(self, aggregate, ops, bearer, key):
-        with WebSocket(self.node.stream_port, bearer) as connection:
+        with WebSocket(self.node.http_port, bearer) as connection:
             return self.result(connection.call("PATCH", "/state/" + aggregate, {"ops": ops}, {"Idempotency-Key": key}))
 
     def wait(self, connection, kind):
@@ -167,12 +167,12 @@ class WebsocketRequests(Websocket):
         return end
 
     def take(self, kind, bearer):
-        return self.wait(self.cleanups.enter_context(WebSocket(self.node.stream_port, bearer, timeout=45)), kind)
+        return self.wait(self.cleanups.enter_context(WebSocket(self.node.http_port, bearer, timeout=45)), kind)
 
     def take_after_ticket(self, kind, bearer):
         ticket = self.node.call("POST", "/stream/ticket", bearer=bearer).json["ticket"]
         connection = self.cleanups.enter_context(WebSocket(
-            self.node.stream_port, None, "/stream?ticket=" + ticket, {"Authorization": None}, timeout=45))
+            self.node.http_port, None, "/stream?ticket=" + ticket, {"Authorization": None}, timeout=45))
         connection.send(token=bearer)
         return self.wait(connection, kind)
 

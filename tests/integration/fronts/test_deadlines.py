@@ -38,7 +38,7 @@ class Deadlines(unittest.TestCase):
         self.assertTrue(0 < problem["retryAfterMs"] <= 1000, problem)
 
     def test_a_request_without_time_has_no_effect(self) -> None:
-        with Cluster(PROGRAM, [EU]) as cluster, WebSocket(cluster[EU].stream_port, token()) as socket:
+        with Cluster(PROGRAM, [EU]) as cluster, WebSocket(cluster[EU].http_port, token()) as socket:
             node = cluster[EU]
             node.write("t/a", increment("/n"))
             wait_for("room", lambda: ask_for_room(node).status == 200)
@@ -79,7 +79,7 @@ class Deadlines(unittest.TestCase):
             us.send_signal(signal.SIGCONT)
             unseen = {**patient, "Causal-Token": us.write("t/a", increment("/n")).headers["causal-token"]}
             self.assert_load(eu.patch("t/b", increment("/n"), headers=unseen).json)
-            with WebSocket(eu.stream_port, token()) as socket:
+            with WebSocket(eu.http_port, token()) as socket:
                 self.assert_load(socket.call("GET", "/state/t/a", None, unseen)["body"])
             # A write that has been applied is never reported as rejected.
             answer = eu.patch("t/c", increment("/n"), headers={**patient, "Prefer": "deadline=1000", "Stored-In": "2"})
@@ -90,7 +90,7 @@ class Deadlines(unittest.TestCase):
 
     def test_long_polls_outlast_their_deadline(self) -> None:
         """A library sends such a deadline if the call's timeout is much shorter than its wait."""
-        with Cluster(PROGRAM, [EU]) as cluster, WebSocket(cluster[EU].stream_port, token()) as socket:
+        with Cluster(PROGRAM, [EU]) as cluster, WebSocket(cluster[EU].http_port, token()) as socket:
             node = cluster[EU]
             prefer = {"Prefer": "deadline=1000"}
             node.write("t/a", increment("/n"))
@@ -125,7 +125,7 @@ class Deadlines(unittest.TestCase):
     def test_the_queues_of_a_blocked_store_are_measured(self) -> None:
         """The reads need more than the 4 readers and the 32 disk threads."""
         with (Postgres() as database, Cluster(PROGRAM, [EU], DATABASE_URL=database.url()) as cluster,
-              WebSocket(cluster[EU].stream_port, token()) as socket):
+              WebSocket(cluster[EU].http_port, token()) as socket):
             node = cluster[EU]
 
             def wait_queued(*queues: str) -> None:
@@ -202,7 +202,7 @@ class Deadlines(unittest.TestCase):
             for _ in range(4):  # the node measures the store
                 node.write("t/first", increment("/n"))
             texts = [os.urandom(500).hex() for _ in range(500)]
-            with WebSocket(node.stream_port, token(), timeout=60) as socket:
+            with WebSocket(node.http_port, token(), timeout=60) as socket:
                 responses = socket.pipeline(*[("PATCH", f"/state/u/{number}", patch(assign("/text", text)),
                                                {"Prefer": "deadline=2000"}) for number, text in enumerate(texts)])
             written = {f"u/{response['id']}" for response in responses if response["status"] == 200}

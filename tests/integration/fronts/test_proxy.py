@@ -51,8 +51,7 @@ class Proxied(unittest.TestCase):
                         "-out", pem], check=True, capture_output=True)
         self.tls = ssl.create_default_context(cafile=pem)
         settings.update(GS_PROXY_BIND=f"127.0.0.1:{self.port}", GS_PROXY_CERT=pem, PATH=os.environ["PATH"],
-                        GS_PROXY_NODE=f"127.0.0.1:{self.node.http_port}",
-                        GS_PROXY_STREAM=f"127.0.0.1:{self.node.stream_port}")
+                        GS_PROXY_NODE=f"127.0.0.1:{self.node.http_port}")
         proxy = self.enterContext(subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", "haproxy", "-f", CONFIGURATION], env=settings))
         self.addCleanup(proxy.kill)
@@ -121,11 +120,11 @@ class Proxied(unittest.TestCase):
                                       ({"Sec-WebSocket-Protocol": "chat"}, 400, "application/problem+json"),
                                       ({"Authorization": None}, 401, "WWW-Authenticate: Bearer")):
             with self.assertRaises(Refused) as refusal:
-                WebSocket(self.node.stream_port, headers=headers)
+                WebSocket(self.node.http_port, headers=headers)
             self.assertEqual((refusal.exception.status, refusal.exception.json["status"]), (status, status))
             self.assertIn(line, refusal.exception.head)
         headers = {"Sec-WebSocket-Protocol": "chat, globalstate", "X-Forwarded-For": "192.0.2.1, 192.0.2.7"}
-        WebSocket(self.node.stream_port, token("far"), headers=headers).socket.close()
+        WebSocket(self.node.http_port, token("far"), headers=headers).socket.close()
         self.assertEqual(self.node.stop(), 0)  # reads reach the audit log once a minute, and at a stop
         self.node.start()
         entries = self.node.call("GET", "/audit?kind=read&subject=far").json["entries"]

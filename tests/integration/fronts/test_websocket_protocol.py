@@ -76,8 +76,7 @@ class Protocol(unittest.TestCase):
                 await client.close(4321, "done")
                 self.assertEqual(client.close_code, 4321)
 
-        for port in (self.node.http_port, self.node.stream_port):
-            asyncio.run(asyncio.wait_for(play(port), 120))
+        asyncio.run(asyncio.wait_for(play(self.node.http_port), 120))
 
     def test_the_first_supported_subprotocol_is_chosen(self):
         async def play():
@@ -151,10 +150,9 @@ class Protocol(unittest.TestCase):
             self.assertEqual(text_of(client.receive()), "x" * 30000)
             self.assertRaises(Closed, client.receive)
 
-    def test_the_stream_address_accepts_a_doubled_slash_and_an_empty_origin(self):
-        for options in ({"path": "//stream"}, {"headers": {"Origin": ""}}):
-            with self.subTest(options), WebSocket(self.node.stream_port, timeout=60, **options) as client:
-                self.assertEqual(client.call("GET", "/state/note")["status"], 200)
+    def test_an_empty_origin_is_accepted(self):
+        with WebSocket(self.node.http_port, timeout=60, headers={"Origin": ""}) as client:
+            self.assertEqual(client.call("GET", "/state/note")["status"], 200)
 
     def test_the_last_ping_of_a_flood_is_answered(self):
         with WebSocket(self.node.http_port, timeout=60, receive_buffer=4096) as client:
@@ -170,36 +168,26 @@ class Protocol(unittest.TestCase):
         self.assertEqual(peer.receive(), events.Pong(b"early"))
 
     def test_a_rejected_handshake_names_its_cause(self):
-        for port in (self.node.http_port, self.node.stream_port):
-            WebSocket(port, timeout=60, headers={"Connection": "keep-alive, Upgrade", "Upgrade": "WebSocket"}).close()
-            for headers, status, cause in (
-                    ({"Sec-WebSocket-Key": None}, 400, "Sec-WebSocket-Key"), ({"Upgrade": None}, 404, "proxy"),
-                    ({"Sec-WebSocket-Key": "k" * 200}, 400, "Sec-WebSocket-Key"),
-                    ({"Sec-WebSocket-Version": "8"}, 426, "13"), ({"Content-Length": "3"}, 400, "body"),
-                    ({"Sec-WebSocket-Protocol": "chat"}, 400, "subprotocols"), ({"Authorization": None}, 401, "token")):
-                with self.subTest(headers=headers), self.assertRaises(Refused) as caught:
-                    WebSocket(port, timeout=60, headers=headers)
-                self.assertEqual(caught.exception.status, status)
-                self.assertIn(cause, caught.exception.body.decode())
+        port = self.node.http_port
+        WebSocket(port, timeout=60, headers={"Connection": "keep-alive, Upgrade", "Upgrade": "WebSocket"}).close()
+        for headers, status, cause in (
+                ({"Sec-WebSocket-Key": None}, 400, "Sec-WebSocket-Key"), ({"Upgrade": None}, 404, "proxy"),
+                ({"Sec-WebSocket-Key": "k" * 200}, 400, "Sec-WebSocket-Key"),
+                ({"Sec-WebSocket-Version": "8"}, 426, "13"), ({"Content-Length": "3"}, 400, "body"),
+                ({"Sec-WebSocket-Protocol": "chat"}, 400, "subprotocols"), ({"Authorization": None}, 401, "token")):
+            with self.subTest(headers=headers), self.assertRaises(Refused) as caught:
+                WebSocket(port, timeout=60, headers=headers)
+            self.assertEqual(caught.exception.status, status)
+            self.assertIn(cause, caught.exception.body.decode())
 
-    def test_the_stream_address_serves_no_other_route(self):
-        connection = self.dial(self.node.stream_port)
-        connection.sendall(b"GET /metrics HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
-        self.assertRegex(connection.makefile().read(), r"(?s)^HTTP/1.1 404 .*SERVER_ADDR")
-
-    def test_off_disables_both_addresses(self):
+    def test_off_disables_websockets(self):
         node = self.enterContext(Cluster(PROGRAM, regions=[EU], STREAM_ADDR="off"))[EU]
         with self.assertRaises(Refused) as caught:
             WebSocket(node.http_port, timeout=60)
         self.assertEqual(caught.exception.status, 404)
         self.assertIn("STREAM_ADDR is off", caught.exception.json["detail"])
         self.assertEqual(node.call("GET", "/health").json["checks"]["stream"], {"status": "off"})
-
-    def test_the_http_address_serves_streams_if_the_stream_address_is_taken(self):
-        node = self.enterContext(Cluster(PROGRAM, regions=[EU], STREAM_ADDR=f"127.0.0.1:{self.node.stream_port}"))[EU]
-        with WebSocket(node.http_port, timeout=60) as client:
-            self.assertEqual(client.call("PUT", "/state/note/own", {})["status"], 201)
-        self.assertEqual(node.call("GET", "/health").json["checks"]["stream"], {"status": "ok", "port": node.http_port})
+        self.assertEqual(self.node.call("GET", "/health").json["checks"]["stream"], {"status": "ok"})
 
 
 if __name__ == "__main__":

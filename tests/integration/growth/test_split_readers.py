@@ -181,7 +181,7 @@ class OneRegion(unittest.TestCase):
         with listen(node, "bob", "live/" + ONE) as socket:
             cls.player_cursor = socket.receive()["snapshot"]["cursor"]
         cls.state_cursor = stream(node, "/state/live/" + ONE, None, 1)[0][0]
-        with WebSocket(node.stream_port, timeout=60) as socket:
+        with WebSocket(node.http_port, timeout=60) as socket:
             socket.subscribe("q", "live/*")
             cls.live_cursor = socket.receive()["snapshot"]["cursor"]
         write(node, "live/" + ZERO, "live/" + ONE)
@@ -191,7 +191,7 @@ class OneRegion(unittest.TestCase):
             last = id_in(shard, 2, "last")
             write(node, "live/" + last)
             for content in ("state", "changes", "versions"):
-                with WebSocket(node.stream_port, timeout=60) as socket:
+                with WebSocket(node.http_port, timeout=60) as socket:
                     socket.subscribe("q", "live/*", since=self.live_cursor, content=content)
                     self.assertEqual(changes_until(socket, last), [(IDS[shard], shard + 1)])
         self.assertEqual(stream(self.nodes[1], "/state/live/" + ONE, self.state_cursor, 1)[0][1]["state"], {"n": 2})
@@ -396,7 +396,7 @@ class TwoRegions(unittest.TestCase):
                 self.assertEqual(ids(ok(node, "GET", "/events?type=late&since=" + self.cursor)), [self.late[shard]])
             last = id_in(shard, 2, "last")
             write(successor[EU], "late/" + last)
-            with WebSocket(successor[EU].stream_port, timeout=60) as socket:
+            with WebSocket(successor[EU].http_port, timeout=60) as socket:
                 socket.subscribe("q", "late/*", since=self.cursor)
                 self.assertEqual(dict(changes_until(socket, last)), {IDS[shard]: shard + 1})
 

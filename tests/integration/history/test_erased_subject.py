@@ -156,7 +156,7 @@ class Regions(unittest.TestCase):
         queue = f"/subscriptions/s{next(self.names)}"
         call(node, "PUT", queue, {"from": "start"})
         bodies["subscription"] = call(node, "POST", queue + "/take", {"limit": 100})
-        with WebSocket(node.stream_port, token("server"), timeout=60) as socket:
+        with WebSocket(node.http_port, token("server"), timeout=60) as socket:
             socket.subscribe("q", "room/a", since=self.cursor, content="changes")
             patch(node, "room/a", op("set", "/last", value=queue))
             bodies["live"] = receive_until(socket, [queue])
@@ -170,7 +170,7 @@ class Regions(unittest.TestCase):
             ("/conflicts?actor={}", "conflicts"))]
 
     def test_no_response_names_the_subject(self):
-        with WebSocket(self.eu.stream_port, token("server"), timeout=60) as socket:
+        with WebSocket(self.eu.http_port, token("server"), timeout=60) as socket:
             socket.subscribe("q", "room/a")
             self.cursor = re.search('"cursor": "(.*?)"', json.dumps(receive_until(socket, ['"cursor"'])))[1]
         self.play()

@@ -189,7 +189,7 @@ class Erasure(unittest.TestCase):
             return json.dumps(messages)
 
         def listen(**options):
-            socket = WebSocket(self.us.stream_port, token("server"))
+            socket = WebSocket(self.us.http_port, token("server"))
             self.addCleanup(socket.close)
             socket.subscribe("s", "hero/ada", **options)
             return socket

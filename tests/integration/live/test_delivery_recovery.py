@@ -36,8 +36,8 @@ class Recovery(unittest.TestCase):
             server.create(REGION)
             with Cluster(PROGRAM, regions=(REGION,), DATABASE_URL=server.url(REGION)) as cluster:
                 node = cluster[REGION]
-                with WebSocket(node.stream_port, timeout=60) as first, \
-                        WebSocket(node.stream_port, timeout=60) as second:
+                with WebSocket(node.http_port, timeout=60) as first, \
+                        WebSocket(node.http_port, timeout=60) as second:
                     first.subscribe("s", "player/*", content="changes", since="now")
                     cursor = first.receive()["snapshot"]["cursor"]
                     write(node, "ada")

@@ -28,7 +28,7 @@ class Live(unittest.TestCase):
 
     def connect(self, *aggregates, node=None, bearer=None, **more):
         node = node or self.node
-        socket = WebSocket(node.stream_port, bearer)
+        socket = WebSocket(node.http_port, bearer)
         self.addCleanup(socket.close)
         if aggregates:
             socket.subscribe("s", *aggregates, **more)
@@ -282,7 +282,7 @@ class Changes(Live):
 
     def refused(self, **options):
         with self.assertRaises(Refused) as refused:
-            WebSocket(self.node.stream_port, **options)
+            WebSocket(self.node.http_port, **options)
         return refused.exception
 
 
@@ -425,7 +425,7 @@ class Resume(Live):
         """It hears of each aggregate once when it wakes, whatever has happened; and the others of everything."""
         transcript = Transcript("sleeper", lambda name: name.startswith("mob/"))
         transcript.connected(EU)
-        sleeper = WebSocket(self.node.stream_port, receive_buffer=4096)
+        sleeper = WebSocket(self.node.http_port, receive_buffer=4096)
         self.addCleanup(sleeper.close)
         sleeper.subscribe("s", "mob/*")
         transcript.add(EU, sleeper.receive())

@@ -98,7 +98,7 @@ class Client(threading.Thread):
     def listen(self, node):
         since = self.transcript.cursor()
         small = self.random.random() < 0.3
-        with WebSocket(node.stream_port, self.bearer, receive_buffer=4096 if small else None) as socket:
+        with WebSocket(node.http_port, self.bearer, receive_buffer=4096 if small else None) as socket:
             self.transcript.connected(node.region)
             socket.subscribe("s", *self.wanted, content=self.content, **({"since": since} if since else {}))
             self.region = node.region

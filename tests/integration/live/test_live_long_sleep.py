@@ -19,7 +19,7 @@ class HurriedNode(TimedNode):  # type: ignore[misc]
 def main() -> None:
     with Cluster(sys.argv[1], regions=("eu-west",), node_type=HurriedNode) as cluster:
         node = cluster["eu-west"]
-        with WebSocket(node.stream_port, token(exp=int(time.time()) + 86400), timeout=60) as sleeper:
+        with WebSocket(node.http_port, token(exp=int(time.time()) + 86400), timeout=60) as sleeper:
             sleeper.subscribe("s", "player/ada")
             assert "snapshot" in sleeper.receive()
             for minutes in (15, 30, 45, 60):

@@ -26,7 +26,7 @@ def main():
     with Cluster(sys.argv[1], regions=("eu-west",), GS_RETENTION="combat=1s") as cluster:
         node = cluster["eu-west"]
         client = node.client(timeout=120)
-        with WebSocket(node.stream_port, timeout=120) as sleeper:
+        with WebSocket(node.http_port, timeout=120) as sleeper:
             sleeper.subscribe("s", "combat/large*")
             assert "snapshot" in sleeper.receive()
             for number in range(40):  # more than sockets hold

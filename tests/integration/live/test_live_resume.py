@@ -41,7 +41,7 @@ class Listener:
 
     def connect(self, node, **options):
         self.close()
-        self.socket, self.region = WebSocket(node.stream_port, **options), node.region
+        self.socket, self.region = WebSocket(node.http_port, **options), node.region
         self.socket.subscribe("s", *self.names, **self.wish, **({"since": self.cursor} if self.cursor else {}))
         self.transcript.connected(node.region)
         return self
@@ -372,7 +372,7 @@ class Regions(unittest.TestCase):
         while listener.hear()["state"] != {"y": 3}:
             self.assertEqual(listener.states(), {f"{position}/moves": {}})
         for show in ([], ["n"], [""], [1], "/n", ["/~2"], ["/n"] * 101):
-            with WebSocket(self.eu.stream_port) as connection:
+            with WebSocket(self.eu.http_port) as connection:
                 connection.subscribe("s", f"{kind}/*", show=show)
                 error = connection.receive()["error"]
                 self.assertEqual((error["code"], error["field"]), ("invalid_argument", "/show"), show)

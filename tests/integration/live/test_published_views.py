@@ -34,7 +34,7 @@ class PublishedViews(unittest.TestCase):
         succeed(cls.node.call("PUT", "/actions/gain", {"source": ACTION}))
 
     def connect(self, *aggregates: str) -> Any:
-        socket = self.enterContext(WebSocket(self.node.stream_port, token(), timeout=60))
+        socket = self.enterContext(WebSocket(self.node.http_port, token(), timeout=60))
         if aggregates:
             socket.subscribe("q", *aggregates)
             socket.receive_snapshots("q")
@@ -91,7 +91,7 @@ class PublishedViews(unittest.TestCase):
         with listen(self.node, "ada", "hero/rich") as socket:
             documents = [socket.receive()["snapshot"]["items"][0],
                          self.node.call("GET", "/state/hero/rich", None, None, player("ada")).json]
-        with WebSocket(self.node.stream_port, player("ada")) as socket:
+        with WebSocket(self.node.http_port, player("ada")) as socket:
             documents.append(socket.call("GET", "/state/hero/rich")["body"])
         for document in documents:
             self.assertEqual((list(document), document["state"]), (list(allowed), whole["state"]))

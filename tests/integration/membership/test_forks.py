@@ -235,7 +235,7 @@ class Forks(unittest.TestCase):
             page = us.call("GET", "/events?since=" + cursors[0]).json
             self.assertEqual(count_first(page["events"]), 10, page)
             self.assertNotIn("/by/before", json.dumps(page))
-            with WebSocket(us.stream_port, token("server"), timeout=SECONDS) as socket:
+            with WebSocket(us.http_port, token("server"), timeout=SECONDS) as socket:
                 socket.subscribe("q", "world/shared", since=cursors[0], content="changes")
                 self.assertEqual(socket.receive(), {"reset": {"id": "q", "reason": "history_gone"}})
             return page
@@ -262,7 +262,7 @@ class Forks(unittest.TestCase):
         self.cluster.write(eu.extra["GS_TRUST_FILE"], eu.trust_line + "\n")
 
         def listen(since, content="changes"):
-            with WebSocket(eu.stream_port, token("server"), timeout=SECONDS) as socket:
+            with WebSocket(eu.http_port, token("server"), timeout=SECONDS) as socket:
                 socket.subscribe("q", "world/shared", since=since, content=content)
                 return socket.receive()
 
@@ -279,7 +279,7 @@ class Forks(unittest.TestCase):
         eu.start()
         self.write(EU, "first", 20)
         eu.write("world/other", {"op": "set", "path": "/n", "value": 2})
-        with WebSocket(eu.stream_port, token("server"), timeout=SECONDS) as socket:
+        with WebSocket(eu.http_port, token("server"), timeout=SECONDS) as socket:
             socket.subscribe("q", "world/*", since=start, content="state")
             merged = socket.receive()["change"]  # its cursor has a shared position, and a window into this history
         self.assertEqual(merged["merged"], 21)
@@ -297,7 +297,7 @@ class Forks(unittest.TestCase):
             self.assertEqual(listen(cursor), reset)
             refused = eu.call("PUT", "/subscriptions/late", {"types": ["world"], "from": cursor})
             self.assertIn("another history", refused.json["detail"])
-        with WebSocket(eu.stream_port, token("server"), timeout=SECONDS) as socket:
+        with WebSocket(eu.http_port, token("server"), timeout=SECONDS) as socket:
             socket.subscribe("q", "world/*", since=merged["cursor"], content="state")
             self.assertEqual(socket.receive(), reset)
         self.assertEqual(eu.call("GET", "/events?type=world&since=" + shared).body.count(b"/by/second"), 25)

@@ -77,7 +77,7 @@ class LostTokens(unittest.TestCase):
             self.assertEqual((rejected["code"], rejected["causalToken"]), (code, problem["causalToken"]))
         retry = eu.call("PATCH", ADA, ADD, {**lost, "Idempotency-Key": "first"})
         self.assertEqual((retry.status, retry.headers["idempotency-replayed"]), (200, "true"))
-        with WebSocket(eu.stream_port) as socket:
+        with WebSocket(eu.http_port) as socket:
             for code in (LOST, "not_caught_up"):
                 rejected = socket.call("GET", ADA, None, lost)["body"]
                 self.assertEqual((rejected["code"], rejected["causalToken"]), (code, problem["causalToken"]))

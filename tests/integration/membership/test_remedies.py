@@ -49,7 +49,7 @@ class Suspension(unittest.TestCase):
         self.lost.extra["DATABASE_URL"] = server.create("lost")
         self.cluster.start()
         self.proxy = self.enterContext(RegionProxy(
-            [f"127.0.0.1:{self.lost.http_port} 127.0.0.1:{self.lost.stream_port}"], is_patient=True))
+            [f"127.0.0.1:{self.lost.http_port}"], is_patient=True))
         self.cluster.wait_linked()
         put_schema(self.lost, "hero", {"writes": "home"})
         wait_for("the action", lambda: self.lost.call("PUT", "/actions/sell", {"source": SELL}).status == 200, PATIENCE)
@@ -109,7 +109,7 @@ class Restart(unittest.TestCase):
         near, far = cluster
         far.kill()
         proxy = self.enterContext(RegionProxy(
-            [f"127.0.0.1:{near.http_port} 127.0.0.1:{near.stream_port}"], is_patient=True))
+            [f"127.0.0.1:{near.http_port}"], is_patient=True))
         pool = self.enterContext(ThreadPoolExecutor(1))
         retry(proxy, "wallet/first", {})
         for number in (signal.SIGTERM, signal.SIGKILL):

@@ -364,7 +364,7 @@ class Return(ReturnCase):
         put_schema(self.ap, "box", {"check": NAME_ENTRY, "access": {"read": ["id"]}})
         self.cluster.wait_converged()
         self.network.isolate(self.ap.region)
-        socket = self.enterContext(closing(WebSocket(self.ap.stream_port, timeout=60)))
+        socket = self.enterContext(closing(WebSocket(self.ap.http_port, timeout=60)))
         socket.subscribe("q", "stats/*")
         socket.receive_snapshots("q")
         post(self.ap, event("box/ada", op("append", "/mail", values=["a", "b", "c"]), insert(0, 1, 3, 4)))
@@ -398,7 +398,7 @@ class Return(ReturnCase):
             self.assertEqual(values(node, "/l&cursor=" + items["cursor"]), [4])
             feed = succeed(node.call("GET", "/events?type=stats&since=" + cursor)).json["events"]
             self.assertEqual([shown["aggregateId"] for shown in feed], ["meanwhile", "missed"])
-            resumed = self.enterContext(closing(WebSocket(node.stream_port, timeout=60)))
+            resumed = self.enterContext(closing(WebSocket(node.http_port, timeout=60)))
             resumed.subscribe("q", "stats/*", since=live_cursor)
             self.assertNotRegex(str(receive_until(resumed, ["missed"])), "reset|received")
         self.assertEqual(self.eu.call("PUT", "/state/box/ada", {"state": {}}, {"Base-Version": headers["etag"]}).status,
@@ -406,7 +406,7 @@ class Return(ReturnCase):
         succeed(self.eu.call("POST", "/actions/claim", {}))
         probe = {**event("box/ada", op("delete", "/mail", id=letter)), "eventType": "probe"}
         self.assertIn(letter, str(self.eu.call("POST", "/events", probe).json["violations"]))
-        listeners = [self.enterContext(closing(WebSocket(self.eu.stream_port, bearer, timeout=60)))
+        listeners = [self.enterContext(closing(WebSocket(self.eu.http_port, bearer, timeout=60)))
                      for bearer in (token(), player("ada"))]
         for listener in listeners:
             listener.subscribe("q", "box/ada", content="changes")
@@ -483,7 +483,7 @@ class Return(ReturnCase):
         self.cluster.wait_converged()
         feed_cursor = succeed(self.ap.call("GET", "/events?since=now")).json["next"]
         self.network.isolate(self.ap.region)
-        socket = WebSocket(self.ap.stream_port, timeout=60)
+        socket = WebSocket(self.ap.http_port, timeout=60)
         self.addCleanup(socket.close)
         socket.subscribe("q", "stats/*", "hero/*")
         lost = [succeed(self.ap.call("POST", "/actions/schedule", {"key": "lost", "delay": 0})).json["eventId"],
@@ -506,7 +506,7 @@ class Return(ReturnCase):
         self.wait_erased()
         self.assertEqual(self.eu.call("GET", "/state/person/eve").status, 410)
 
-        resumed = WebSocket(self.ap.stream_port, timeout=60)
+        resumed = WebSocket(self.ap.http_port, timeout=60)
         self.addCleanup(resumed.close)
         resumed.subscribe("q", "stats/*", "hero/*", since=live_cursor)
         post(self.ap, event("stats/last", increment("/n")))

@@ -51,7 +51,7 @@ class Health(unittest.TestCase):
         """The node is paused most of the time, so its WebSocket requests queue on a machine of any speed."""
         slow = """function run(ctx) for i = 1, 20000 do end
                   ctx.change("t", "x", {{op = "increment", path = "/n", by = 1}}) end"""
-        with Cluster(PROGRAM, [EU]) as cluster, WebSocket(cluster[EU].stream_port, token(), timeout=60) as socket:
+        with Cluster(PROGRAM, [EU]) as cluster, WebSocket(cluster[EU].http_port, token(), timeout=60) as socket:
             node = cluster[EU]
             self.assertEqual(node.call("PUT", "/actions/slow", {"source": slow}).status, 200)
 
@@ -75,7 +75,7 @@ class Health(unittest.TestCase):
         with Cluster(PROGRAM, [EU]) as cluster, selectors.DefaultSelector() as selector:
             node = cluster[EU]
             self.assertEqual(node.call("PUT", "/state/t/a", {"n": 1}).status, 201)
-            unsent = {WebSocket(node.stream_port, token()).socket: b"" for _ in range(50)}
+            unsent = {WebSocket(node.http_port, token()).socket: b"" for _ in range(50)}
             for each in unsent:
                 self.addCleanup(each.close)
                 each.setblocking(False)

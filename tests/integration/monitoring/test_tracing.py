@@ -119,7 +119,7 @@ class OnSqlite(unittest.TestCase):
     def test_websocket_requests_have_their_own(self):
         other = f"00-{TRACE}-{'1' * 16}-00"
         headers = {"traceparent": VALID, "Audit-Reason": "connect"}
-        with WebSocket(self.node.stream_port, token("socket"), headers=headers, timeout=60) as socket:
+        with WebSocket(self.node.http_port, token("socket"), headers=headers, timeout=60) as socket:
             responses = socket.pipeline(("PATCH", "/state/player/ada", GAIN, traced("own", other)),
                                         ("PATCH", "/state/player/ada", GAIN, {"X-Request-Id": "none"}))
         self.assertEqual([response["status"] for response in responses], [200, 200])

@@ -111,7 +111,7 @@ class Borrowing(unittest.TestCase):
             with self.subTest(method=method, path=path):
                 self.assertEqual(succeed(self.send(AP, method, path, body, BORROW)).headers["home"], AP)
                 self.assertEqual([self.home(AP, first), self.home(AP, second)], [EU, US])
-        with WebSocket(self.cluster[AP].stream_port, token()) as socket:
+        with WebSocket(self.cluster[AP].http_port, token()) as socket:
             response = socket.call("PATCH", "/state/hero/a", patch(XP), BORROW)
         self.assertEqual((response["status"], response["body"]["home"]), (200, {"region": EU}), response)
         self.assertEqual(self.home(AP, first), EU)
@@ -231,7 +231,7 @@ class Borrowing(unittest.TestCase):
                 if method != "POST":
                     self.assertEqual(response.json["home"], {"region": region})
                 self.cluster.wait_converged()
-        with WebSocket(self.cluster[EU].stream_port, server) as socket:
+        with WebSocket(self.cluster[EU].http_port, server) as socket:
             wait_for("a claim on a WebSocket",
                      lambda: socket.call("PATCH", "/state/" + first, patch(XP), CLAIM)["status"] == 200)
         succeed(self.send(AP, "PATCH", "/state/" + first, patch(XP), WAIT, server))

@@ -60,7 +60,7 @@ class Confirmations(unittest.TestCase):
                                      (player(f"http{turn}"), ("POST", buy, {}, of_player))):
                     connections[regions] += [stack.enter_context(send(eu, *call, bearer)) for _ in range(GROUP)]
                 for bearer, headers in ((token(), of_server), (player(f"socket{turn}"), of_player)):
-                    sockets[regions].append(stack.enter_context(WebSocket(eu.stream_port, bearer, timeout=60)))
+                    sockets[regions].append(stack.enter_context(WebSocket(eu.http_port, bearer, timeout=60)))
                     sockets[regions][-1].send_requests(*[("POST", buy, {}, headers)] * GROUP)
                 for connection in connections[regions][-2 * GROUP:]:
                     responded.register(connection.socket, select.POLLIN)

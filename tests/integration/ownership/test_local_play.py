@@ -65,7 +65,7 @@ class NewIds(unittest.TestCase):
         self.assertEqual(answers[0].headers["location"], answers[1].headers["location"])
 
     def test_websocket_and_volatile(self):
-        with WebSocket(self.eu.stream_port, timeout=60) as socket:
+        with WebSocket(self.eu.http_port, timeout=60) as socket:
             response = socket.call("POST", "/state/player?prefix=ws-", {"level": 1})
         self.assertEqual((response["status"], response["body"]["state"]), (201, {"gold": INITIAL, "level": 1}))
         self.assertIn("/state/player/" + response["body"]["aggregateId"], response["headers"].values())

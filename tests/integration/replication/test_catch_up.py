@@ -66,7 +66,7 @@ class CatchUp(unittest.TestCase):
             answer = node.call(*request)
             self.assertEqual((answer.status, answer.json["code"]), (503, "starting"), request)
         with self.assertRaises(Refused) as refused:
-            WebSocket(node.stream_port)
+            WebSocket(node.http_port)
         self.assertEqual((refused.exception.status, refused.exception.json["code"]), (503, "starting"))
         self.assertEqual(standbys.readiness(node), (503, "starting"))
         self.assertIn("catching_up", [problem["code"] for problem in standbys.health(node)["problems"]])
@@ -188,7 +188,7 @@ class CatchUp(unittest.TestCase):
         shutil.rmtree(self.data)
         self.network.cut(EU, US)
         self.us.start()
-        socket = self.enterContext(WebSocket(self.us.stream_port))
+        socket = self.enterContext(WebSocket(self.us.http_port))
         self.network.pause_after(EU, US, 50000)
         self.network.link(EU, US).is_cut = False
         self.wait_stuck(self.us)

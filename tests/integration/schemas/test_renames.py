@@ -227,7 +227,7 @@ class Renames(unittest.TestCase):
     def test_live_queries_under_each_name(self):
         self.patch(op("increment", "/gold", by=5), op("increment", "/bag/iron", by=1))
         self.cluster.wait_converged()
-        sockets = {field: self.enterContext(WebSocket(self.cluster[US].stream_port))
+        sockets = {field: self.enterContext(WebSocket(self.cluster[US].http_port))
                    for field in ("/gold", "/coins", "/bag/iron", "/inv/iron", "/inv")}
         for field, socket in sockets.items():
             socket.subscribe("s", f"{self.type}/ada", fields=[field], content="changes")

@@ -161,7 +161,7 @@ class Guard(Case):
                  ("/events", {"atomic": True, "events": [event(OWN), trade(OWN_TOO, ZERO)]}, CROSS),
                  ("/state/read", keys(TWO, TWO_TOO), wrong(2)), ("/state/read", keys(OWN, OWN_TOO, TWO), CROSS),
                  ("/state/read", {"aggregates": [{"aggregateType": "player", "aggregateId": TWO}]}, wrong(2)))
-        with WebSocket(self.node.stream_port, timeout=60) as socket:
+        with WebSocket(self.node.http_port, timeout=60) as socket:
             for path, body, expected in cases:
                 self.check(expected, "POST", path, body)
                 self.check(expected, "POST", path, pack(body), {"Content-Type": "application/msgpack"})
@@ -198,7 +198,7 @@ class Guard(Case):
         for path in ("/state/gs.custom/", "/events/gs.custom/", "/events?type=gs.custom&id="):
             self.check(wrong(2), "GET", path + TWO)
         self.check(wrong(2), "POST", "/state/read", {"aggregates": [{"type": "gs.custom", "id": TWO}]})
-        with WebSocket(self.node.stream_port, timeout=60) as socket:
+        with WebSocket(self.node.http_port, timeout=60) as socket:
             for name in (TWO, TWO + "::*"):
                 socket.subscribe("q", "gs.custom/" + name)
                 error = socket.receive()["error"]
@@ -229,21 +229,21 @@ class Guard(Case):
         self.assertEqual(self.plain.call("GET", "/state/player?shard=1").json["field"], "shard")
         self.assertNotIn("shard", self.plain.call("GET", "/health").json)
         self.assertNotIn(b"gs_shard", self.plain.call("GET", "/metrics").body)
-        with WebSocket(self.plain.stream_port, path="/stream?shard=2", timeout=60) as socket:
+        with WebSocket(self.plain.http_port, path="/stream?shard=2", timeout=60) as socket:
             self.assertNotIn("Shard", socket.head)
 
     def test_handshake(self):
         ticket = self.node.call("POST", "/stream/ticket").json["ticket"]
         for path, headers in ((f"/stream?ticket={ticket}&shard=2", {}), ("/stream", {"Shard": "2"})):
             with self.assertRaises(Refused) as refused:
-                WebSocket(self.node.stream_port, path=path, headers=headers, timeout=60)
+                WebSocket(self.node.http_port, path=path, headers=headers, timeout=60)
             self.assertEqual(outcome(refused.exception.status, refused.exception.json), wrong(2))
             self.assertIn("Shard: 1/3", refused.exception.head.split("\r\n"))
-        with WebSocket(self.node.stream_port, path="/stream?shard=1", headers={"Shard": "1"}, timeout=60) as socket:
+        with WebSocket(self.node.http_port, path="/stream?shard=1", headers={"Shard": "1"}, timeout=60) as socket:
             self.assertIn("Shard: 1/3", socket.head.split("\r\n"))
 
     def test_live_queries(self):
-        with WebSocket(self.node.stream_port, timeout=60) as socket:
+        with WebSocket(self.node.http_port, timeout=60) as socket:
             for names, expected in (([TWO], wrong(2)), ([ZERO + "::*"], wrong(0)), (["*", TWO], wrong(2)),
                                     ([OWN, TWO], CROSS)):
                 socket.subscribe("q", *("live/" + name for name in names))
@@ -265,10 +265,10 @@ class Guard(Case):
         self.check(wrong(2), "POST", "/events", event(TWO), {"Causal-Token": causal})
         self.assertEqual(self.plain.call("GET", "/state", headers={"Causal-Token": causal}).status, 400)
         self.succeed(self.other.call("GET", "/events?since=" + cursor, headers={"Causal-Token": causal}))
-        with WebSocket(self.other.stream_port, timeout=60) as socket:
+        with WebSocket(self.other.http_port, timeout=60) as socket:
             socket.subscribe("q", "player/*")
             cursor = socket.receive()["snapshot"]["cursor"]
-        with WebSocket(self.node.stream_port, timeout=60) as socket:
+        with WebSocket(self.node.http_port, timeout=60) as socket:
             for member in ("since", "page"):
                 socket.subscribe("q", "player/*", **{member: cursor})
                 self.assertEqual(socket.receive()["error"]["field"], "/" + member)

@@ -60,7 +60,7 @@ class Successors(unittest.TestCase):
     def start_standby(self, machine):
         """A second process of eu-west, with its own ports and log."""
         standby = copy.copy(self.eu)
-        standby.http_port, standby.stream_port, standby.gossip_port = free_port(), free_port(), free_port()
+        standby.http_port, standby.gossip_port = free_port(), free_port()
         standby.extra, standby.process = dict(self.eu.extra), None
         standby.log_path = self.folder(machine + ".log")
         self.move(standby, machine)

@@ -86,7 +86,7 @@ class Standby(unittest.TestCase):
             self.assertEqual((response.status, response.json["code"], response.headers["retry-after"]),
                              (503, "standby", "1"), path)
         with self.assertRaises(Refused) as refused:
-            WebSocket(b.stream_port, token())
+            WebSocket(b.http_port, token())
         self.assertEqual(refused.exception.status, 503)
         self.assertIn(b'"code":"standby"', refused.exception.body)
         self.assertEqual(a.state("a/b"), {})
@@ -236,7 +236,7 @@ class Standby(unittest.TestCase):
         gate = self.gated(b)
         gate.hold(lambda opening, _: b"application_name" in opening and b"globalstate lease" not in opening)
         start_standby(b)
-        with WebSocket(a.stream_port, token()) as stream, concurrent.futures.ThreadPoolExecutor() as pool:
+        with WebSocket(a.http_port, token()) as stream, concurrent.futures.ThreadPoolExecutor() as pool:
             stream.subscribe("s", "a/b")
             cursor = stream.receive()["snapshot"]["cursor"]
             write(a, "one")
@@ -253,7 +253,7 @@ class Standby(unittest.TestCase):
             self.assertEqual((readiness(b), health(b)["role"], held.done()), ((200, "ok"), "standby", False))
             gate.hold(None)
             self.assertEqual(held.result().status, 201)
-        with WebSocket(wait_active(b).stream_port, token()) as stream:
+        with WebSocket(wait_active(b).http_port, token()) as stream:
             stream.subscribe("s", "a/b", since=cursor)
             changes = []
             while not changes or changes[-1]["version"] < 3:

@@ -225,7 +225,7 @@ class OnPostgres(Region):
         old.send_signal(signal.SIGSTOP)
         self.addCleanup(old.kill)
         self.server.query("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'game'")
-        node.process, node.http_port, node.stream_port, node.gossip_port = None, free_port(), free_port(), free_port()
+        node.process, node.http_port, node.gossip_port = None, free_port(), free_port()
         self.replace_machine()
         node.start()
         self.assertEqual(self.buy(), origin)

@@ -145,7 +145,7 @@ class Case(unittest.TestCase):
         return (VALUE if NAME in target else LOST) in text
 
     def listen(self) -> WebSocket:
-        socket = self.enterContext(WebSocket(self.node.stream_port, timeout=60))
+        socket = self.enterContext(WebSocket(self.node.http_port, timeout=60))
         socket.subscribe("q", "hero/ada")
         return socket
 

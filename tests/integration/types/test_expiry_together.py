@@ -99,7 +99,7 @@ class Together(unittest.TestCase):
         self.assertEqual(read.status, 200, read)
         found["read"] = b'"open"' in read.body
         for selector in ("lot/a", "lot/*"):
-            with WebSocket(node.stream_port, BEARER) as socket:
+            with WebSocket(node.http_port, BEARER) as socket:
                 socket.subscribe("s", selector)
                 found[selector] = len(socket.receive()["snapshot"]["items"]) == 1
         return found
@@ -209,7 +209,7 @@ class Together(unittest.TestCase):
             self.patch(US, "cart/longer", BID, op("expire", at=None), op("expire", inSeconds=86400))
             longer = self.cluster[US].state("cart/longer")
             self.cluster[US].kill()
-            with WebSocket(self.cluster[AP].stream_port, BEARER) as socket:
+            with WebSocket(self.cluster[AP].http_port, BEARER) as socket:
                 socket.subscribe("s", "cart/gone")
                 self.assertEqual(len(socket.receive()["snapshot"]["items"]), 1)
                 self.pass_the_expiry()

@@ -201,7 +201,7 @@ class Ladders(unittest.TestCase):
         self.key = "cup/a"
         self.eu.write(self.key, score(max=100))
         self.assertEqual(self.send(score(max=60)).json["violations"][0]["detail"], "0 60")
-        sockets = [WebSocket(self.eu.stream_port, token(), timeout=60) for _ in range(2)]
+        sockets = [WebSocket(self.eu.http_port, token(), timeout=60) for _ in range(2)]
         for socket, more in zip(sockets, ({}, {"fields": ["/board"]})):
             self.addCleanup(socket.close)
             socket.subscribe("q", self.key, content="changes", **more)

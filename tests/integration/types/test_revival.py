@@ -134,7 +134,7 @@ class Listener:
     def __init__(self, case, node, name, **options):
         self.node, self.options, self.version = node, options, None
         self.marker = f"marker/m{id(self)}"
-        self.socket = case.enterContext(WebSocket(node.stream_port))
+        self.socket = case.enterContext(WebSocket(node.http_port))
         self.socket.subscribe("q", name, self.marker, **options)
         if "since" not in options:
             self.cursor = self.socket.receive_snapshots("q")[-1]["snapshot"]["cursor"]

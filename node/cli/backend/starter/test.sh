@@ -2,7 +2,7 @@
 # Tests this backend on a development node of its own. Needs globalstate and curl.
 set -eu
 log=$(mktemp)
-SERVER_ADDR=127.0.0.1:0 STREAM_ADDR=127.0.0.1:0 globalstate serve --dev --schemas "$(dirname "$0")" >"$log" 2>&1 &
+SERVER_ADDR=127.0.0.1:0 globalstate serve --dev --schemas "$(dirname "$0")" >"$log" 2>&1 &
 node=$!
 trap 'kill $node 2>/dev/null && wait $node; rm "$log"' EXIT
 trap 'exit 1' INT TERM

@@ -59,7 +59,7 @@ class Observer:
         self.kind, self.versions = kind, dict.fromkeys(IDS, 0)
 
     def listen(self, name, scope, **query):
-        socket = self.sockets[name] = WebSocket(self.node.stream_port, token("ada", scope), timeout=PATIENCE)
+        socket = self.sockets[name] = WebSocket(self.node.http_port, token("ada", scope), timeout=PATIENCE)
         socket.subscribe(name, "barrier/b", *(f"{self.kind}/{id}" for id in IDS), **query)
         items = [item for page in socket.receive_snapshots(name) for item in page["snapshot"]["items"]]
         return {"snapshot": {item["aggregateId"]: item for item in items if item["aggregateType"] == self.kind}}
