@@ -14,6 +14,7 @@ test('rollback_law_restored_amount', python3, suite: 'integration',
   args: [files('test_rollback_law.py'), globalstate_exe, '--seed', '581819', '--first', '707', '--histories', '1'])
 # Release 0.4 stored wrong rollbacks, which the current program must count correctly.
 foreach name, options : {'rollback_law_upgrade': ['--histories', '300'],
+                         'rollback_law_upgrade_0_7': ['--histories', '300', '--release', '0.7.0'],
                          'rollback_law_upgrade_0_6': ['--histories', '300', '--release', '0.6.0'],
                          'rollback_law_upgrade_0_5': ['--histories', '300', '--release', '0.5.0'],
                          'rollback_law_upgrade_0_4': ['--histories', '1000', '--release', '0.4.0']}

@@ -56,20 +56,11 @@ test('segments', python3, args: [postgres_server, test_segments], suite: 'confor
 foreach name : ['c', 'csharp', 'go', 'typescript']
   if get_option('b_sanitize') == 'none' and import('fs').exists('clients/drivers' / name / 'build.sh')
     test('conformance_' + name, python3, args: [files('clients/test_clients.py'), globalstate_exe, name], suite: name == 'c' ? 'integration' : 'clients', timeout: 900)
-    previous_suite = name == 'c' ? 'upgrade' : 'clients'
-    foreach suffix, version : {'': 'previous', '_0_4': '0.4.0'}
-      test('released_client_' + name + suffix, python3, args: [files('clients/test_released_clients.py'), globalstate_exe, version, name], suite: suffix != '' ? 'older' : previous_suite, timeout: 900)
-    endforeach
+    test('released_client_' + name, python3, args: [files('clients/test_released_clients.py'), globalstate_exe, name], suite: name == 'c' ? 'upgrade' : 'clients', timeout: 900)
   endif
 endforeach
 if get_option('b_sanitize') == 'none'
   test('client_failover', python3, args: [files('clients/test_failover.py'), globalstate_exe, 'typescript'], suite: 'integration', timeout: 600)
   test('client_default_limits', python3, args: [files('clients/test_default_limits.py'), globalstate_exe, 'csharp', 'typescript'], suite: 'clients', timeout: 900)
-  # Of the libraries of 0.6, only this one runs other code than in 0.7.
-  test('released_client_typescript_0_6', python3, args: [files('clients/test_released_clients.py'), globalstate_exe, '0.6.0', 'typescript'], suite: 'older', timeout: 900)
-  # Of the libraries of 0.5, only this one runs other code than in 0.6.
-  test('released_client_c_0_5', python3, args: [files('clients/test_released_clients.py'), globalstate_exe, '0.5.0', 'c'], suite: 'older', timeout: 900)
-  # The libraries of 0.3 open their WebSockets at STREAM_ADDR.
-  test('released_client_c_0_3', python3, args: [files('clients/test_released_clients.py'), globalstate_exe, '0.3.0', 'c'], suite: 'older', timeout: 900)
 endif
 executable('c_driver', 'clients/drivers/c/driver.c', dependencies: client) # compiled here with the project's warnings

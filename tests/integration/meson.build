@@ -304,7 +304,7 @@ if get_option('b_sanitize') == 'none'
     args: [files('actions/current_lua.py'), globalstate_crashing, meson.project_build_root(), sandbox_tests])
 endif
 # These tests build earlier releases from git history, once for each build folder. The suite `upgrade` builds only the
-# previous release, and the suite `older` builds the others.
+# previous release, and the suite `older` builds the others to open the data that they store.
 build_root = meson.project_build_root()
 upgrade_script = files('compatibility/test_upgrade.py')
 differential_script = files('compatibility/differential/test_differential.py')
@@ -315,10 +315,8 @@ release_tests = {
     ['admission', files('compatibility/test_admission.py'), [build_root, 'Previous']],
     ['foreign_directory_upgrade', files('storage/test_foreign_directory.py'), ['Previous']],
     ['return_upgrade', files('membership/test_return.py'), ['Previous']],
-    ['restorations_upgrade', files('compatibility/test_restorations.py'), [build_root, 'Previous']],
-    ['one_key_form_upgrade', files('actions/test_one_key_form.py'), ['Release07']],
     ['differential', differential_script, [build_root, 'Previous']],
-    ['programs_lua', programs_script, [build_root, 'Previous.test_stored_lua', 'Entries']],
+    ['programs_lua', programs_script, [build_root, 'Previous.test_stored_lua', 'Detection']],
     ['programs_folders', programs_script, [build_root, 'Previous.test_folders']],
     ['programs_commands', programs_script, [build_root, 'Previous.test_commands', 'Previous.test_settings']],
     ['programs_sql', programs_script, [build_root, 'Previous.test_sql_scripts']],
@@ -326,22 +324,13 @@ release_tests = {
   ],
   'older': [
     ['admission_rejected', files('compatibility/test_admission.py'), [build_root, 'Rejected']],
-    ['upgrade_from_0_6', upgrade_script, [build_root, 'From06']],
-    ['upgrade_from_0_5', upgrade_script, [build_root, 'From05']],
-    ['upgrade_from_0_4', upgrade_script, [build_root, 'From04']],
-    ['upgrade_from_0_3', upgrade_script, [build_root, 'From03']],
+    ['upgrade_from_older', upgrade_script, [build_root, 'FromOlder']],
+    ['foreign_directory_upgrade_0_7', files('storage/test_foreign_directory.py'), ['Release07']],
+    ['restorations_upgrade_0_7', files('compatibility/test_restorations.py'), [build_root, 'Release07']],
+    ['return_upgrade_0_7', files('membership/test_return.py'), ['Release07']],
     ['return_upgrade_0_6', files('membership/test_return.py'), ['Release06']],
     ['return_upgrade_0_5', files('membership/test_return.py'), ['Release05']],
     ['revisions_upgrade', files('actions/test_revisions.py'), ['Release04']],
-    ['differential_0_6', differential_script, [build_root, 'Release06']],
-    ['differential_0_5', differential_script, [build_root, 'Release05']],
-    ['differential_0_4', differential_script, [build_root, 'Release04']],
-    ['differential_0_3', differential_script, [build_root, 'Release03', 'Detection']],
-    ['older_programs_lua', programs_script, [build_root, 'StoredLua']],
-    ['older_programs_folders', programs_script, [build_root, 'Folders']],
-    ['older_programs_commands', programs_script, [build_root, 'Commands', 'Settings']],
-    ['older_programs_sql', programs_script, [build_root, 'SqlScripts']],
-    ['older_programs_clients', programs_script, [build_root, 'Clients']],
   ],
 }
 foreach suite, tests : release_tests

@@ -28,3 +28,8 @@ def is_named(name: str, rows: Iterable[Row]) -> bool:
     """Whether a row has the whole name between backticks, alone or as in `NAME=on` and `Type.name()`."""
     whole = re.compile(rf"(?<![\w/-]){re.escape(name)}(?![\w/-])")
     return any(whole.search(code) for row in rows for code in re.findall(r"`([^`]+)`", f"{row.change} {row.step}"))
+
+
+def is_cited(phrase: str, rows: Iterable[Row]) -> bool:
+    """Whether the phrase identifies one row by its change."""
+    return bool(phrase) and sum(phrase in row.change for row in rows) == 1

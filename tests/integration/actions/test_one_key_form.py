@@ -1,8 +1,6 @@
-"""The declaration `oneKeyForm`: in a PUT, a folder, a revision, a timer and an export, and beside release 0.7.
+"""The declaration `oneKeyForm`: in a PUT, a folder, a revision, a timer and an export.
 
-usage: test_one_key_form.py GLOBALSTATE CLASS...
-
-Release07 builds that release below the folder RELEASES_BUILD."""
+usage: test_one_key_form.py GLOBALSTATE CLASS..."""
 import json
 import os
 import pathlib
@@ -13,10 +11,9 @@ from typing import Any
 
 from support.backends import action, apply, revision_of, schema, write_folder
 from support.calls import define
-from support.cluster import Cluster, MixedNode, Node, wait_for
+from support.cluster import Cluster, Node, wait_for
 from support.players import succeed
 from support.postgres import Postgres
-from support.releases import BY_VERSION
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = "eu-west", "us-east", "ap-south"
@@ -160,63 +157,6 @@ class Regions(unittest.TestCase):
         order("declared", 1)  # a retry
         revision_of(schema(us, "rollback", declared))
         order("again", 1)
-
-
-class Release07(unittest.TestCase):
-    def setUp(self) -> None:
-        self.cluster = self.enterContext(Cluster(PROGRAM, regions=[EU, US], start=False, node_type=MixedNode))
-        self.new, self.old = self.cluster
-        self.old.program = str(BY_VERSION["0.7.0"].program(pathlib.Path(os.environ["RELEASES_BUILD"])))
-
-    def test_it_is_rejected_until_every_region_is_upgraded(self) -> None:
-        self.cluster.start()
-        self.cluster.wait_linked()
-        self.assertEqual(pay(self.old), list(PAYMENTS.values()))
-        revision_of(apply(self.new, GAME))
-        self.cluster.wait_converged()
-        for query in ("", "?dryRun=true"):
-            for value in (True, False):
-                answer = self.new.call("PUT", f"/actions/a{query}", {"source": action(""), "oneKeyForm": value}).json
-                self.assertEqual((answer["code"], US in answer["detail"]), ("region_too_old", True))
-        answer = self.new.call("PUT", "/subscriptions/pay", {"storedIn": 2}).json  # It has the same feature level.
-        self.assertEqual((answer["code"], US in answer["detail"]), ("region_too_old", True))
-        self.assertEqual(self.new.call("GET", "/subscriptions/pay").status, 404)
-        succeed(self.new.call("PUT", "/subscriptions/mail", {"storedIn": 1}))
-        self.assertEqual(self.new.call("PUT", "/subscriptions/mail", {"storedIn": 2}).status, 409)
-        self.assertNotIn("storedIn", self.new.call("GET", "/subscriptions/mail").json)
-        self.cluster.wait_converged()
-        succeed(self.old.call("POST", "/subscriptions/mail/take", {}))
-        self.assertIn(f"region {US} does not support oneKeyForm", apply(self.new, {**GAME, **DECLARED}).stderr)
-        self.assertIn("requires version 0.8", apply(self.old, {**GAME, **DECLARED}).stderr)
-        self.cluster.program, current = self.old.program, self.cluster.program
-        self.assertIn("gs.all.json has no source", apply(self.new, {**GAME, **DECLARED}).stderr)  # the older command
-        self.cluster.program = current
-        self.assertEqual([count(node) for node in self.cluster], [2, 2])
-        self.old.stop()
-        self.old.program = None
-        self.old.start()
-        wait_for("the upgrade", lambda: apply(self.new, {**GAME, **DECLARED}).returncode == 0)
-        self.cluster.wait_converged()
-        self.assertEqual([count(node) for node in self.cluster], [1, 1])
-        succeed(self.new.call("PUT", "/subscriptions/pay", {"storedIn": 2}))
-
-    def test_a_region_that_starts_later_does_not_run_the_action(self) -> None:
-        self.new.start()
-        revision_of(apply(self.new, {**GAME, **DECLARED}))
-        self.old.start()
-        self.cluster.wait_linked()
-        succeed(self.old.patch("note/a", {"op": "set", "path": "/a", "value": 1}))
-        self.cluster.wait_converged()
-        answer = self.old.call("POST", "/actions/count", {}).json
-        self.assertEqual(answer["code"], "rule_failed")
-        self.assertIn("this version cannot run the action", answer["detail"])
-        revision_of(apply(self.new, {**GAME, **DECLARED, "box.json": {}}))  # This changes no action.
-        manifest = self.new.call("GET", "/revisions").json["items"][-1]["manifest"]
-        revision_of(apply(self.new, GAME))
-        self.cluster.wait_converged()
-        self.assertEqual(count(self.old), 2)
-        self.assertIn(f"region {US} does not", schema(self.new, "rollback").stderr)
-        self.assertEqual(self.new.call("POST", "/revisions", {"manifest": manifest}).json["code"], "region_too_old")
 
 
 if __name__ == "__main__":

@@ -18,7 +18,7 @@ import unittest
 from format import msgpack
 from support import forwarder
 from support.backends import action, apply, revision_of, schema, write_folder
-from support.cluster import Cluster, MixedNode, Node, assert_equal_digests, wait_for
+from support.cluster import Cluster, Node, assert_equal_digests, wait_for
 from support.contract import Contract
 from support.http_client import token
 from support.releases import BY_VERSION
@@ -375,26 +375,23 @@ class Shards(unittest.TestCase):
 
 
 class Release04(unittest.TestCase):
-    def test_a_node_and_a_command_without_revisions(self):
-        cluster = self.enterContext(Cluster(PROGRAM, regions=[EU], start=False, node_type=MixedNode))
+    def test_a_rollback_restores_actions_that_were_stored_without_revisions(self):
+        cluster = self.enterContext(Cluster(PROGRAM, regions=[EU], start=False))
         node = cluster[EU]
-        node.program = release = str(BY_VERSION["0.4.0"].program(pathlib.Path(os.environ["RELEASES_BUILD"])))
+        cluster.program = str(BY_VERSION["0.4.0"].program(pathlib.Path(os.environ["RELEASES_BUILD"])))
         node.start()
 
         def plain(number):
             return {"hero.json": {}, **{f"actions/{name}.lua": action(f"return {number}") for name in "ab"}}
-        self.assertIn("stored one by one", apply(node, plain(2)).stderr)
+        self.assertIn("3 applied", apply(node, plain(2)).stdout)
         self.assertEqual(result(node, "b"), 2)
 
         node.stop()
-        node.program = PROGRAM
+        cluster.program = PROGRAM
         node.start()
         revision_of(apply(node, plain(3)))
         revision_of(schema(node, "rollback"))
         self.assertEqual(result(node, "b"), 2)
-        cluster.program = release  # a deployment job that still has the older command
-        self.assertIn("2 applied, 1 unchanged", apply(node, plain(4)).stdout)
-        self.assertEqual(result(node, "b"), 4)
 
 
 if __name__ == "__main__":

@@ -411,13 +411,10 @@ class Traps(Case):
         self.assertEqual(self.apply({"actions/a.lua": source}, "--strict"), [])
 
     def test_stored_programs_fit_their_schemas_and_tables(self) -> None:
-        corpus = sorted((EXAMPLES.parent / "tests/integration/compatibility/differential/programs/lua").iterdir())
-        self.assertGreater(len(corpus), 1)
-        doubtful = set()
-        for folder in corpus:
-            warnings = self.apply({}, "--dry-run", directory=str(folder))
-            self.assertEqual([text for text in warnings if re.search("has no (field|column|row)", text)], [])
-            doubtful.update(re.findall(r"(\w+)\.(?:lua|json):\d", "\n".join(warnings)))
+        corpus = EXAMPLES.parent / "tests/integration/compatibility/differential/programs/lua"
+        warnings = self.apply({}, "--dry-run", directory=str(corpus))
+        self.assertEqual([text for text in warnings if re.search("has no (field|column|row)", text)], [])
+        doubtful = set(re.findall(r"(\w+)\.(?:lua|json):\d", "\n".join(warnings)))
         self.assertEqual(doubtful, {"inbox", "change_with_comment", "delete_with_comment", "reject_with_message",
                                     "timer_for_later_action", "quest_in_set"})
 

@@ -1,6 +1,7 @@
 """An aggregate that an earlier release has deleted on expiry returns, if another region had renewed it.
 
-usage: test_restorations.py GLOBALSTATE [BUILD_FOLDER] [CLASS]      Previous needs the folder"""
+usage: test_restorations.py GLOBALSTATE [BUILD_FOLDER] [CLASS]      Release07 needs the folder"""
+import os
 import sys
 import tarfile
 import time
@@ -10,7 +11,7 @@ from pathlib import Path
 from released import ShiftedNode
 from restorations import AP, ARCHIVE, EU, PAIRS, RENEWED_UNTIL, US, event_types
 from support.builders import op
-from support.cluster import Cluster, MixedNode, Node, assert_equal_digests, wait_for
+from support.cluster import Cluster, Node, assert_equal_digests, wait_for
 from support.forwarder import Network
 from support.postgres import Postgres
 from support.releases import BY_VERSION
@@ -56,13 +57,12 @@ class Archived(unittest.TestCase):
                                       for region, _ in PAIRS})
 
 
-class Previous(unittest.TestCase):
-    def test_a_region_of_0_7_deletes_while_the_third_one_has_never_started(self) -> None:
-        with Cluster(PROGRAM, network=Network(), start=False, node_type=MixedNode, **SETTINGS) as cluster:
-            old, new = cluster[EU], cluster[US]
-            old.program = str(BY_VERSION["0.7.0"].program(BUILD))
-            old.start()
-            new.start()
+class Release07(unittest.TestCase):
+    def test_a_deletion_that_0_7_has_stored_while_the_third_region_had_never_started(self) -> None:
+        with Cluster(BY_VERSION["0.7.0"].program(BUILD), network=Network(), start=False, **SETTINGS) as cluster:
+            started = cluster[EU], cluster[US]
+            for node in started:
+                node.start()
             names = {region: "match/" + region for region, _ in PAIRS}
             for region, name in names.items():
                 cluster[region].write(name, op("set", "/name", value="ada"), op("increment", "/pot", by=500),
@@ -73,11 +73,13 @@ class Previous(unittest.TestCase):
                 cluster[deleting].write(names[deleting], op("expire", inSeconds=1))
                 wait_for("the expiry", lambda: "gs.expired" in event_types(cluster[deleting], names[deleting]))
                 cluster[renewing].write(names[deleting], op("expire", at=RENEWED_UNTIL))
+            for node in started:
+                node.stop()
+            cluster.program = os.path.abspath(PROGRAM)
             cluster.network.heal()
-            wait_for("the renewal", lambda: old.state(names[US]) == new.state(names[US]) == STATE)
-            cluster[AP].start()
+            cluster.start()
             assert_restored(cluster, {name: (STATE, RENEWED_UNTIL) for name in names.values()})
-            self.assertIn("gs.rollback", event_types(new, names[EU]))
+            self.assertIn("gs.rollback", event_types(cluster[US], names[EU]))
 
 
 if __name__ == "__main__":

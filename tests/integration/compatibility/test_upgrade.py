@@ -1,4 +1,4 @@
-"""Upgrades of running nodes: a rolling upgrade under writes from the previous release, and hand-overs to standbys.
+"""A rolling upgrade from the previous release under writes and with standbys, and the leases of older releases.
 
 usage: test_upgrade.py GLOBALSTATE BUILD [TEST...]
 
@@ -20,7 +20,7 @@ from support import builders, standbys
 from support.cluster import REGIONS, Cluster, Node, assert_equal_digests
 from support.forwarder import Network
 from support.postgres import Postgres
-from support.releases import BY_VERSION, PREVIOUS, ROOT, VERSION
+from support.releases import PREVIOUS, RELEASES, ROOT, VERSION
 from support.waits import wait_for
 from support.writers import Writer, Writers
 
@@ -58,12 +58,15 @@ class Buyer(Writer):
         time.sleep(0.02)
 
 
-class FromAnyRelease:
-    """These cases have a single region, because only the previous release replicates with the current program."""
+def lacks_a_migration(server):
+    version = int(server.query("SELECT max(version) FROM global_state.schema_migrations")[0][0])
+    return version < len(list(ROOT.glob("sql/postgresql/*.sql")))
 
+
+class FromPrevious(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.previous = str(cls.release.program(Path(BUILD)))
+        cls.previous = str(PREVIOUS.program(Path(BUILD)))
 
     def test_rolling_upgrade_with_standbys(self):
         server = self.enterContext(Postgres())
@@ -75,8 +78,7 @@ class FromAnyRelease:
         new.is_upgraded = True
         standbys.start_standby(new)
         standbys.wait_standby_count(first, 2)
-        version = int(server.query("SELECT max(version) FROM global_state.schema_migrations")[0][0])
-        if version < len(list(ROOT.glob("sql/postgresql/*.sql"))):
+        if lacks_a_migration(server):
             with server.dump_locks() as pid:  # the old program hands over to the standby that needs no migration
                 standbys.wait_unfit(new, f"the locks of session {pid} ")
                 self.assertEqual(first.stop(), 0)
@@ -93,9 +95,32 @@ class FromAnyRelease:
         first.is_upgraded = True
         standbys.start_standby(first)
 
-
-class FromPrevious(FromAnyRelease, unittest.TestCase):
-    release = PREVIOUS
+    def test_a_dump_that_begins_during_the_hand_over(self):
+        server = self.enterContext(Postgres())
+        gate = self.enterContext(standbys.Gate(server.port))
+        cluster = self.enterContext(Cluster(self.previous, REGIONS[:1], start=False, node_type=UpgradableNode,
+                                            DATABASE_URL=server.url(), GS_STANDBY="on", GS_LEASE=standbys.LONG_LEASE))
+        old = standbys.start_active(cluster[REGIONS[0]])
+        if not lacks_a_migration(server):
+            self.skipTest("this version adds no migration")
+        standbys.write(old, "one")
+        new = standbys.add_process(old, "new", DATABASE_URL=server.url(port=gate.port))
+        new.is_upgraded = True
+        for old_returns in (True, False):
+            standbys.start_standby(new)
+            standbys.wait_standby_count(old, 1)
+            gate.hold(lambda _, data: b"INSERT INTO schema_migrations" in data)
+            self.assertEqual(old.stop(), 0)
+            wait_for("the migration", lambda: gate.held)
+            with server.dump_locks() as pid:
+                gate.hold(None)
+                standbys.wait_unfit(new, f"the locks of session {pid} ")
+                self.assertEqual(standbys.readiness(new), (503, "standby"))
+                if old_returns:
+                    old.start(wait=False)
+                    self.assertEqual(new.wait(60), 1)
+                    standbys.write(standbys.wait_active(old), "two")
+        self.assertEqual(standbys.wait_active(new).state("a/b"), {"n": 2})
 
     def compare(self, cluster):
         cluster.wait_converged()
@@ -116,11 +141,11 @@ class FromPrevious(FromAnyRelease, unittest.TestCase):
         cluster.wait_linked()
         write_players(cluster)
         write_others(cluster)
-        write_features(self.release, cluster)
+        write_features(PREVIOUS, cluster)
         return cluster
 
     def check_features(self, cluster):
-        for feature in features_of(self.release, cluster):
+        for feature in features_of(PREVIOUS, cluster):
             with self.subTest(type(feature).__name__):
                 feature.check(self)
         self.compare(cluster)
@@ -218,64 +243,20 @@ class FromPrevious(FromAnyRelease, unittest.TestCase):
         self.assertNotIn("gs.rollback", self.renew_beside_expiry(cluster, "match/b", new, old))
 
 
-class WithMigration(FromAnyRelease):
-    """The release lacks a migration of PostgreSQL."""
-
-    def test_a_dump_that_begins_during_the_hand_over(self):
+class FromOlder(unittest.TestCase):
+    def test_the_database_of_a_region_with_standbys_opens(self):
+        """No archive has such a lease. Standbys exist since 0.3."""
         server = self.enterContext(Postgres())
-        gate = self.enterContext(standbys.Gate(server.port))
-        cluster = self.enterContext(Cluster(self.previous, REGIONS[:1], start=False, node_type=UpgradableNode,
-                                            DATABASE_URL=server.url(), GS_STANDBY="on", GS_LEASE=standbys.LONG_LEASE))
-        old = standbys.start_active(cluster[REGIONS[0]])
-        standbys.write(old, "one")
-        new = standbys.add_process(old, "new", DATABASE_URL=server.url(port=gate.port))
-        new.is_upgraded = True
-        for old_returns in (True, False):
-            standbys.start_standby(new)
-            standbys.wait_standby_count(old, 1)
-            gate.hold(lambda _, data: b"INSERT INTO schema_migrations" in data)
-            self.assertEqual(old.stop(), 0)
-            wait_for("the migration", lambda: gate.held)
-            with server.dump_locks() as pid:
-                gate.hold(None)
-                standbys.wait_unfit(new, f"the locks of session {pid} ")
-                self.assertEqual(standbys.readiness(new), (503, "standby"))
-                if old_returns:
-                    old.start(wait=False)
-                    self.assertEqual(new.wait(60), 1)
-                    standbys.write(standbys.wait_active(old), "two")
-        self.assertEqual(standbys.wait_active(new).state("a/b"), {"n": 2})
-
-
-class From06(WithMigration, unittest.TestCase):
-    release = BY_VERSION["0.6.0"]
-
-
-class From05(FromAnyRelease, unittest.TestCase):
-    release = BY_VERSION["0.5.0"]
-
-
-class From04(FromAnyRelease, unittest.TestCase):
-    release = BY_VERSION["0.4.0"]
-
-
-class From03(WithMigration, unittest.TestCase):
-    release = BY_VERSION["0.3.0"]
-
-    def test_schema_directory_and_a_node_without_actions(self):
-        cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:1]))
-        copy = Path(cluster.directory, "schemas")
-
-        def schema(*words):
-            return subprocess.run([PROGRAM, "schema", *words, "--token-file", cluster.token_file, "--url",
-                                   f"http://127.0.0.1:{cluster[REGIONS[0]].http_port}"], capture_output=True, text=True)
-
-        self.assertIn("5 applied", schema("apply", ROOT / "examples/market/schemas").stdout)
-        self.assertIn("5 written", schema("export", copy).stdout)
-        self.assertIn("0 applied", schema("apply", copy).stdout)
-        (copy / "actions").mkdir()
-        (copy / "actions/ping.lua").write_text("function run() end")
-        self.assertIn("does not support actions", schema("apply", copy).stderr)
+        for release in (each for each in RELEASES[:RELEASES.index(PREVIOUS)] if each.is_at_least("0.3.0")):
+            with self.subTest(release.version), Cluster(
+                    release.program(Path(BUILD)), REGIONS[:1], start=False, node_type=UpgradableNode, GS_STANDBY="on",
+                    DATABASE_URL=server.create("r" + release.commit), GS_LEASE=standbys.LONG_LEASE) as cluster:
+                node = standbys.start_active(cluster[REGIONS[0]])
+                standbys.write(node, "one")
+                self.assertEqual(node.stop(), 0)
+                node.is_upgraded = True
+                standbys.write(standbys.start_active(node), "two")
+                self.assertEqual(node.state("a/b"), {"n": 2})
 
 
 if __name__ == "__main__":

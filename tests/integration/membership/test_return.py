@@ -2,7 +2,7 @@
 
 usage: test_return.py GLOBALSTATE [TEST...]
 
-Previous, Release06 and Release05 build their releases below the folder RELEASES_BUILD.
+The classes other than Return build their releases below the folder RELEASES_BUILD.
 """
 import os
 import re
@@ -754,6 +754,10 @@ class Release06(ReleaseCase):
         wait_for_progress("the copy of the list", lambda: len(imports(self.us, "?allRegions=true")["refused"]) == 2)
         self.assertEqual(self.ap.call("DELETE", f"/forks/{lost[0].split('-')[0]}/refused").status, 204)
         self.assert_listed([])
+
+
+class Release07(Release06):
+    release = BY_VERSION["0.7.0"]
 
 
 class Release05(Release06):

@@ -16,7 +16,7 @@ from contextlib import closing
 from support.builders import increment
 from support.cluster import REGIONS, Cluster, MixedNode
 from support.postgres import Postgres
-from support.releases import PREVIOUS
+from support.releases import BY_VERSION, PREVIOUS
 from support.waits import wait_for
 
 PROGRAM = sys.argv.pop(1)
@@ -191,8 +191,10 @@ class Current(Case):
 
 
 class Previous(Case):
+    release = PREVIOUS
+
     def setUp(self) -> None:
-        self.program = PREVIOUS.program(pathlib.Path(PROGRAM).resolve().parents[2])
+        self.program = self.release.program(pathlib.Path(PROGRAM).resolve().parents[2])
 
     def test_two_sqlite_stores(self) -> None:
         self.begin(program=self.program)
@@ -205,6 +207,10 @@ class Previous(Case):
     def test_a_lost_database_url(self) -> None:
         self.begin(on_postgres=True, program=self.program)
         self.check_lost_url()
+
+
+class Release07(Previous):
+    release = BY_VERSION["0.7.0"]
 
 
 if __name__ == "__main__":

@@ -17,10 +17,6 @@ class Difference(NamedTuple):
     new: Any
 
 
-def overlap(first, second):
-    return (first + "/").startswith(second + "/") or (second + "/").startswith(first + "/")
-
-
 def is_wording(parent, name):
     """The messages of a check belong to the game, and must not change."""
     return name in ("title", "detail") and ("code" in parent or parent.get("rule", "check") != "check")

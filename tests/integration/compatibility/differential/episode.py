@@ -1,9 +1,6 @@
 """A sequence of requests for one aggregate type, which two nodes receive in lockstep."""
-import copy
-
 from comparison import Comparison, show
 from observer import IDS, Request
-from step import Step
 from support.builders import patch
 
 
@@ -27,20 +24,16 @@ class Episode:
         self.steps = []  # each request with the old node's observation
         self.states, self.events = dict.fromkeys(IDS), {id: [] for id in IDS}  # of the old node
         self.rights = dict.fromkeys(IDS, {})
-        self.new_events = {id: [] for id in IDS}
         old.follow(kind)
         new.follow(kind)
 
     def compare(self, request, old, new):
         found = list(self.comparison.differences(old, new))
-        if not found:
-            return
-        step = Step(self, request, copy.deepcopy(old), copy.deepcopy(new))
         for entry in self.allowed:
-            if found and entry.remove(step, found):
+            if permitted := [each for each in found if entry.matches(request, each)]:
                 self.used.add(entry)
                 self.has_diverged |= entry.diverges and (has_written(old) or has_written(new))
-                found = list(self.comparison.differences(step.old, step.new))
+                found = [each for each in found if each not in permitted]
         if found:
             raise Mismatch(["the programs differ", *(f"earlier: {show(step[0])}" for step in self.steps),
                             f"request: {show(request)}", f"old: {show(old)}", f"new: {show(new)}"], found)
@@ -56,7 +49,6 @@ class Episode:
         self.steps.append((request, old))
         for id, events in old.get("history", {}).items():
             self.events[id] += events
-            self.new_events[id] += new.get("history", {}).get(id, [])
             self.states[id] = old["states"][id].get("state")
             self.rights[id] = old["states"][id].get("rights", {})
         return old["response"]
@@ -84,9 +76,3 @@ class Episode:
 
     def put(self, document, **more):
         return self.write(Request("PUT", self.url(), document, **more))
-
-    def roll_back(self, **target):
-        return self.send(Request("POST", self.url() + "/rollback", target))
-
-    def cancel(self, index):
-        return self.roll_back(events=[self.events[IDS[0]][index]["eventId"]])

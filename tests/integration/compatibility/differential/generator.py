@@ -1,4 +1,4 @@
-"""Draws the schemas and requests of an episode, with only the features of a given release."""
+"""Draws the schemas and requests of an episode, with only the features of the previous release."""
 import copy
 from types import SimpleNamespace
 
@@ -7,9 +7,8 @@ from schemas import Schema
 from state import ABSENT, lookup
 from support.builders import change, event, op, patch, transaction
 from support.players import player_id
-from support.releases import parse_version
 from values import pointer
-from vocabulary import FIELDS, GAIN, RULES, RULES_SINCE_0_4, WORDS, Vocabulary
+from vocabulary import FIELDS, GAIN, RULES, VALUE_RULES, WORDS, Vocabulary
 
 STEPS = 30
 PLAYER_OPS = ("set", "unset", "increment", "add", "remove", "enable", "disable", "max", "min", "score", "insert",
@@ -26,10 +25,8 @@ end"""
 
 
 class Generator:
-    def __init__(self, episode, rng, release):
-        self.episode, self.rng, self.version = episode, rng, parse_version(release.version)[:2]
-        self.has_0_4, self.has_0_6 = release.is_at_least("0.4.0"), release.is_at_least("0.6.0")
-        self.has_0_7 = release.is_at_least("0.7.0")
+    def __init__(self, episode, rng):
+        self.episode, self.rng = episode, rng
         self.etags = {id: ["0"] for id in IDS}
         # Each episode favors a few fields, so that its operations depend on each other.
         self.favorites = [rng.choice(("/board", "/chat", "/log", "/gems")), *rng.sample(sorted(FIELDS), 2)]
@@ -38,26 +35,25 @@ class Generator:
         return [item for item in items if self.rng.random() < share]
 
     def access(self):
-        ops = PLAYER_OPS + ("update",) * self.has_0_4
+        ops = PLAYER_OPS + ("update",)
         write = {path: {"who": self.rng.choice((["*"], ["*"], ["id"], ["/owner", "/items"])),
                         "ops": self.some(ops, 0.8) or ["set"]} for path in self.some(("", *self.favorites), 0.7)}
-        if self.has_0_4:
-            write["/votes/{me}"] = {"who": ["*"], "ops": ["set"]}
+        write["/votes/{me}"] = {"who": ["*"], "ops": ["set"]}
         return {"read": self.rng.choice((["*"], ["*"], ["id"], ["/owner", "/items"])), "write": write}
 
     def schema(self, access):
         types = {"/bag/*" if path.startswith("/bag/") else path: kind for path, kind in FIELDS.items()}
         fields = {path: {"type": types[path]} for path in self.some(types, self.rng.choice((0, 0.7, 1, 1)))}
         rules = [*RULES.items(), ("/xp", GAIN), ("/gems", {"min": 0, "initial": 20}), ("/chat", {"keep": 4}),
-                 ("/level", {"value": "number"}), *(RULES_SINCE_0_4.items() if self.has_0_4 else ())]
+                 ("/level", {"value": "number"}), *VALUE_RULES.items()]
         for path, rule in self.some(rules, 0.6) + self.some([("/name", {"required": True})], 0.1):
             fields.get(path, {}).update(rule)
-        if self.has_0_6 and self.rng.random() < 0.5:
+        if self.rng.random() < 0.5:
             fields["/slots"] = {"type": "map", "keys": "integer"}
         schema = {"fields": fields, "access": access, "closed": bool(fields) and self.rng.random() < 0.2}
         if self.rng.random() < 0.7:
-            schema["check"] = self.rng.choice((MIRROR, MIRROR_OF_UPDATES)) if self.has_0_4 else MIRROR
-        if self.has_0_7 and self.rng.random() < 0.3:
+            schema["check"] = self.rng.choice((MIRROR, MIRROR_OF_UPDATES))
+        if self.rng.random() < 0.3:
             schema["expiry"] = "confirmed"
         return schema
 
@@ -65,7 +61,7 @@ class Generator:
         season = max((each["season"] for one in self.episode.events[id] for each in one.get("ops", [])
                       if each["op"] == "reset"), default=0)
         state = SimpleNamespace(document=self.episode.states[id], seasons={("board",): season})
-        return Vocabulary(self.rng, state, Schema(self.episode.schema), self.version)
+        return Vocabulary(self.rng, state, Schema(self.episode.schema))
 
     def ops(self, id):
         rng, vocabulary = self.rng, self.vocabulary(id)
@@ -73,8 +69,7 @@ class Generator:
         for each in (each for each in ops if "entry" in each):
             entries = self.get(f"{self.episode.url(id)}/entries?path={each['path']}")["body"].get("entries", [])
             each["id"] = dict(enumerate(entries)).get(each.pop("entry"), {}).get("id", "unknown")
-        if self.has_0_6:
-            ops += self.some([op("set", "/slots/" + rng.choice(("9", "10", "-1", "09", "left")), value="axe")], 0.08)
+        ops += self.some([op("set", "/slots/" + rng.choice(("9", "10", "-1", "09", "left")), value="axe")], 0.08)
         return ops + self.some([op("expire", inSeconds=86400), op("transfer", "/gems", to="nowhere", by=1),
                                 op("set", "/name", value=rng.choice(ODD_VALUES)),
                                 op("set", "/free", value=rng.choice(ODD_VALUES))], 0.02)
@@ -84,12 +79,9 @@ class Generator:
             (name, self.rng.choice(self.etags[id][-3:])) for name in ("If-Match", *preconditions))], 0.08))
 
     def base(self, id, document):
-        """The header Base-Version, unless the document removes or adds a bounded counter. The node would finish the
-        removal at an unknown time, and releases up to 0.4 crash if the base still has the added counter."""
+        """The header Base-Version, unless the document removes a bounded counter, which ends at an unknown time."""
         removes = any(lookup(document, pointer(path)) is ABSENT for path in self.episode.rights[id])
-        adds = any(FIELDS.get("/" + name) == "bounded_counter" for name in document
-                   if name not in (self.episode.states[id] or ()))
-        return [] if removes or adds and self.version <= (0, 4) else ["Base-Version"]
+        return [] if removes else ["Base-Version"]
 
     def members(self):
         return dict(self.some([("eventType", "played"), ("data", {"text": "é", "n": [1, 2.5]}),
@@ -122,7 +114,7 @@ class Generator:
 
     def rollback(self, id):
         target = self.rng.choice(self.episode.events[id][-4:] or [{"version": 1, "eventId": "unknown"}])
-        if self.has_0_6 and self.rng.random() < 0.25:  # only a preview, because a stream may merge several rollbacks
+        if self.rng.random() < 0.25:  # only a preview, because a stream may merge several rollbacks
             return Request("POST", "/rollback?dryRun=true",
                            {"events": [target["eventId"]], "follow": self.rng.random() < 0.5})
         return Request("POST", self.episode.url(id) + "/rollback" + self.rng.choice(("", "", "?dryRun=true")),
@@ -147,7 +139,7 @@ class Generator:
         if rng.random() < 0.3:
             part.pop(name, None)
         else:
-            part[name] = rng.choice(ODD_VALUES + (3.0,) * self.has_0_4)
+            part[name] = rng.choice(ODD_VALUES + (3.0,))
         return request._replace(**rng.choice([{"body": body}] * 10 + [
             {"body": '{"ops":['}, {"scope": "state:read"}, {"headers": {"Content-Type": "text/csv"}},
             {"path": request.path + "%20"}, {"headers": {"Wait": "soon"}}]))
@@ -164,7 +156,7 @@ class Generator:
     def step(self):
         rng, episode = self.rng, self.episode
         weights = {self.patch: 10, self.put: 5, self.delete: 0.7, self.event: 3, self.transaction: 1.5, self.batch: 1.5,
-                   self.rollback: 2.5, self.player: 4, self.action: 2 * self.has_0_4, self.invalid: 3, self.read: 4}
+                   self.rollback: 2.5, self.player: 4, self.action: 2, self.invalid: 3, self.read: 4}
         draw, = rng.choices(list(weights), list(weights.values()))
         id, = rng.choices(IDS, (5, 1))
         request = draw(id)
@@ -180,9 +172,8 @@ class Generator:
         episode, access = self.episode, self.access()
         if self.rng.random() < 0.9:
             episode.define(self.schema(access))
-        if self.has_0_4:
-            episode.send(Request("PUT", "/actions/" + episode.kind,
-                                 {"players": True, "source": ACTION, "lib": {"limits": "return {ops = 2}"}}))
+        episode.send(Request("PUT", "/actions/" + episode.kind,
+                             {"players": True, "source": ACTION, "lib": {"limits": "return {ops = 2}"}}))
         episode.put({"name": "ada"})
         episode.listen("changes", content="changes")
         episode.listen("states", content="state")

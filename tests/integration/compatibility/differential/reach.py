@@ -1,7 +1,14 @@
 """Counts what random episodes have compared, so that the test cannot pass with only rejected or trivial requests."""
 from generator import PLAYER_OPS
-from step import objects
 from vocabulary import FIELDS
+
+
+def objects(value):
+    """Every JSON object in the value, at any depth."""
+    if isinstance(value, dict):
+        yield value
+    for item in value.values() if isinstance(value, dict) else value if isinstance(value, list) else ():
+        yield from objects(item)
 
 
 def route(request):
@@ -27,17 +34,14 @@ def facts(episode):
                 yield from ("op " + each["op"], f"type {FIELDS.get(each.get('path'))}")
 
 
-def floors(release):
+def floors():
     ops = (*PLAYER_OPS, "create", "reset", "expire", "require")
     codes = ("guard_failed", "rule_violated", "type_mismatch", "invalid_argument", "forbidden", "not_found",
              "insufficient_rights", "precondition_failed")
     rare = [*("op " + name for name in ops), *("type " + name for name in FIELDS.values()),
             *("code " + name for name in codes), "rule maxLength", "rule type", "DELETE state", "GET state entries",
-            "Base-Version", "If-Match", "idempotency-replayed", "already-applied", "once", "GET by player"]
-    if release.is_at_least("0.4.0"):
-        rare += ["op update", "attempts", "POST actions", "POST by player"]
-    if release.is_at_least("0.6.0"):
-        rare += ["POST rollback", "rule keys"]
+            "Base-Version", "If-Match", "idempotency-replayed", "already-applied", "once", "GET by player",
+            "op update", "attempts", "POST actions", "POST by player", "POST rollback", "rule keys"]
     return {**dict.fromkeys(rare, 1),
             **dict.fromkeys(("POST events", "POST events events", "POST events changes", "POST state rollback",
                              "PATCH by player", "GET state", "PUT schema"), 10),

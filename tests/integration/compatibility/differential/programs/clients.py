@@ -1,4 +1,4 @@
-"""What a client does after an error, as the manual of its release teaches it."""
+"""What a client does after an error, as the manual teaches it."""
 from support.builders import increment
 from support.cluster import REGIONS, Cluster
 from support.forwarder import Network
@@ -6,7 +6,6 @@ from support.http_client import token
 from support.players import player, succeed
 from support.waits import wait_for
 
-CALLS_MAX = 5
 OPPONENTS, PLAYERS, DRAWS_MAX = 8, 12, 250  # A player misses the free opponent with a probability of (7/8)^250.
 MATCH = """function run(ctx)
   ctx.change("arena", "main", {{op = "require", path = {"free", ctx.random(%d)}, exists = true},
@@ -19,18 +18,8 @@ def read(node, subject, causal_token):
     return node.call("GET", "/state/hero/ada", headers=headers, bearer=token(subject, "state:read")).json
 
 
-def clear_token(node, causal_token):
-    """Release 0.4: "calls fail with `not_caught_up`. Clear the client's causal token to continue"."""
-    for _ in range(CALLS_MAX):
-        if "state" in (body := read(node, "clears", causal_token)):
-            return body["state"]
-        if body["code"] == "not_caught_up":
-            causal_token = None
-    return "locked out"
-
-
 def replace_token(node, causal_token):
-    """Release 0.5: "one call fails with `causal_token_lost`", and the client continues with its `causalToken`."""
+    """One call fails with `causal_token_lost`, and the client continues with its `causalToken`."""
     first = read(node, "replaces", causal_token)
     return [first.get("code"), read(node, "replaces", first.get("causalToken")).get("state")]
 
@@ -43,12 +32,10 @@ def replace_token_in_parallel_calls(node, causal_token):
     return [read(node, "parallel", causal_token).get("state") for _ in range(2)]
 
 
-RECOVERIES = {clear_token: ("0.4.0", {"gold": 1}), replace_token: ("0.5.0", ["causal_token_lost", {"gold": 1}]),
-              replace_token_in_parallel_calls: ("0.5.0", [{"gold": 1}] * 2)}
-REPETITIONS = {"repeat_failed_draw": ("0.4.0", {}), "repeat_failed_draw_with_redraw": ("0.6.0", {"redraw": True})}
+RECOVERIES = {replace_token: ["causal_token_lost", {"gold": 1}], replace_token_in_parallel_calls: [{"gold": 1}] * 2}
 
 
-def lose_write(run, cluster):
+def lose_write(cluster):
     """Returns the causal token of a write that was lost with its region, once the other region has closed that log."""
     heir, lost = cluster
     cluster.wait_linked()
@@ -60,29 +47,25 @@ def lose_write(run, cluster):
     lost.kill()
     succeed(heir.call("POST", f"/peers/{lost.region}/retire", {}))
     wait_for("the end of the lost log", lambda: "closed" in heir.state("gs.origin/" + origin))
-    if run.runner.release.is_at_least("0.5.0"):
-        wait_for("the loss is reported", lambda: "causalToken" in read(heir, "operator", causal_token))
+    wait_for("the loss is reported", lambda: "causalToken" in read(heir, "operator", causal_token))
     return causal_token
 
 
-def all_find_an_opponent(node, name, declaration):
-    succeed(node.call("PUT", "/actions/" + name, {"players": True, "source": MATCH, **declaration}))
+def all_find_an_opponent(node, name):
+    succeed(node.call("PUT", "/actions/" + name, {"players": True, "source": MATCH, "redraw": True}))
     return all(any(node.call("POST", "/actions/" + name, {}, bearer=player(f"{name}{number}")).status == 200
                    for _ in range(DRAWS_MAX)) for number in range(PLAYERS))
 
 
 def observe(run):
     seen = {}
-    with Cluster(run.runner.program, REGIONS[:2], Network(), GS_ACK_INTERVAL="200", GS_CLOSE_AFTER="500",
+    with Cluster(run.runner, REGIONS[:2], Network(), GS_ACK_INTERVAL="200", GS_CLOSE_AFTER="500",
                  GS_RATE_PLAYER="0", GS_PLAYER_CPU_MS="0") as cluster:
-        node, causal_token = cluster[REGIONS[0]], lose_write(run, cluster)
-        for recover, (since, intended) in RECOVERIES.items():
-            if run.includes(name := recover.__name__, since):
-                seen[name] = recover(node, causal_token)
-                run.expect(name, since, seen[name], intended)
+        node, causal_token = cluster[REGIONS[0]], lose_write(cluster)
+        for recover, intended in RECOVERIES.items():
+            seen[recover.__name__] = recover(node, causal_token)
+            run.expect(recover.__name__, seen[recover.__name__], intended)
         succeed(node.call("PUT", "/state/arena/main", {"free": {"1": True}}))
-        for name, (since, declaration) in REPETITIONS.items():
-            if run.includes(name, since):
-                seen[name] = all_find_an_opponent(node, name, declaration)
-                run.expect(name, since, seen[name], True)
+        seen["redraw"] = all_find_an_opponent(node, "redraw")
+        run.expect("redraw", seen["redraw"], True)
     return seen

@@ -62,7 +62,7 @@ READERS = {"-": lambda text: None, "text": str.splitlines, "json": read_json, "d
 
 def observe(run):
     seen = {}
-    with Cluster(run.runner.program, REGIONS[:1]) as cluster:
+    with Cluster(run.runner, REGIONS[:1]) as cluster:
         node, = cluster
         folder, url = Path(cluster.directory), f"http://127.0.0.1:{node.http_port}"
         write_folder(folder / "game", GAME)
@@ -71,13 +71,13 @@ def observe(run):
             (folder / name).write_text(text, encoding="utf-8")
         node.write("profile/ada", assign("/mail", "ada@example.com"))
         for line in Path(__file__).with_name("commands.txt").read_text(encoding="utf-8").splitlines():
-            since, status, output, command = line.split(maxsplit=3)
-            if since == "#" or not run.author.release.is_at_least(since):
+            status, output, command = line.split(maxsplit=2)
+            if status == "#":
                 continue
             words = shlex.split(command.replace("NODE", "--url URL --token-file DIR/token"))
             done = cluster.run(*(word.replace("DIR", str(folder)).replace("URL", url) for word in words))
             name = command + " (again)" * (command in seen)
-            run.expect(f"{name}, which prints {done.stderr!r},", since, done.returncode, int(status))
+            run.expect(f"{name}, which prints {done.stderr!r},", done.returncode, int(status))
             printed = stable(READERS[output](done.stdout),
                              {re.escape(str(folder)): "DIR", url: "URL", r"\b[0-9a-f]{32,}(-\d+)*": "(id)"})
             seen[name] = {"status": done.returncode, "output": without_varying(printed)}

@@ -4,6 +4,7 @@ from pathlib import Path
 
 from support.backends import action, schema, write_folder
 from support.cluster import REGIONS, Cluster, Node
+from support.releases import PREVIOUS
 from support.waits import wait_for_progress
 
 ADDRESS = "ada@example.com"
@@ -20,16 +21,16 @@ WITH_TABLES = {
 
 
 def files(content):
-    return lambda version, folder: write_folder(folder, content)
+    return lambda program, folder: write_folder(folder, content)
 
 
 def example(path):
-    return lambda version, folder: version.release.extract(folder, path)
+    return lambda program, folder: PREVIOUS.extract(folder, path)
 
 
 def exported(content):
-    def write(version, folder):
-        with Cluster(version.program, REGIONS[:1]) as cluster:
+    def write(program, folder):
+        with Cluster(program, REGIONS[:1]) as cluster:
             source = Path(cluster.directory, "source")
             write_folder(source, content)
             for words in (("apply", str(source)), ("export", str(folder))):
@@ -38,35 +39,35 @@ def exported(content):
     return write
 
 
-def initialized(version, folder):
-    with Cluster(version.program, (), start=False) as cluster:
+def initialized(program, folder):
+    with Cluster(program, (), start=False) as cluster:
         done = cluster.run("init", str(folder))
         assert done.returncode == 0, done
 
 
-# For each name: the first release, and a function with which a release writes the folder.
+# For each name: a function with which the previous release writes the folder.
 FOLDERS = {
-    "libraries": ("0.4.0", files(WITH_LIBRARIES)),
-    "other_files": ("0.4.0", files({**PLAIN, "README.md": "# Notes", "docs/plan.json": "{", ".git/HEAD": "main"})),
-    "data_with_repeated_id": ("0.4.0", files({**PLAIN, "data/purchases.csv": "id,item\nada,sword\nada,bow\n"})),
-    "data_with_empty_id": ("0.4.0", files({**PLAIN, "data/guests.csv": "id,name\nada,Ada\n,Guest\n"})),
-    "data_with_text_among_numbers": ("0.4.0", files({**PLAIN, "data/scores.csv": "id,score\na,1\nb,2\nc,n/a\nd,4\n"})),
-    "data_with_players": ("0.4.0", files({**PLAIN, "data/players.csv": f"id,mail\nada,{ADDRESS}\n"})),
-    "export": ("0.4.0", exported(WITH_LIBRARIES)),
-    "example_rpg": ("0.4.0", example("examples/rpg/backend")),
-    "example_market": ("0.4.0", example("examples/market/schemas")),
-    "library_in_a_folder": ("0.5.0", files({
+    "libraries": files(WITH_LIBRARIES),
+    "other_files": files({**PLAIN, "README.md": "# Notes", "docs/plan.json": "{", ".git/HEAD": "main"}),
+    "data_with_repeated_id": files({**PLAIN, "data/purchases.csv": "id,item\nada,sword\nada,bow\n"}),
+    "data_with_empty_id": files({**PLAIN, "data/guests.csv": "id,name\nada,Ada\n,Guest\n"}),
+    "data_with_text_among_numbers": files({**PLAIN, "data/scores.csv": "id,score\na,1\nb,2\nc,n/a\nd,4\n"}),
+    "data_with_players": files({**PLAIN, "data/players.csv": f"id,mail\nada,{ADDRESS}\n"}),
+    "export": exported(WITH_LIBRARIES),
+    "example_rpg": example("examples/rpg/backend"),
+    "example_market": example("examples/market/schemas"),
+    "library_in_a_folder": files({
         **PLAIN, "lib/shop/tax.lua": "return 2",
-        "actions/hello.lua": 'local tax = require("shop/tax") function run() return tax end'})),
-    "tables": ("0.5.0", files(WITH_TABLES)),
-    "tables_through_a_library": ("0.5.0", files({
+        "actions/hello.lua": 'local tax = require("shop/tax") function run() return tax end'}),
+    "tables": files(WITH_TABLES),
+    "tables_through_a_library": files({
         **WITH_TABLES, "lib/items.lua": 'return function(game) return game.data("items") end',
-        "actions/hello.lua": action("return items(ctx).sword.price", "items")})),
-    "tables_through_an_alias": ("0.5.0", files({
-        **WITH_TABLES, "actions/hello.lua": action('local rows = ctx["data"] return rows("items").sword.price')})),
-    "only_tables": ("0.5.0", files({"data/items.csv": WITH_TABLES["data/items.csv"]})),
-    "export_with_tables": ("0.5.0", exported(WITH_TABLES)),
-    "init": ("0.5.0", initialized),
+        "actions/hello.lua": action("return items(ctx).sword.price", "items")}),
+    "tables_through_an_alias": files({
+        **WITH_TABLES, "actions/hello.lua": action('local rows = ctx["data"] return rows("items").sword.price')}),
+    "only_tables": files({"data/items.csv": WITH_TABLES["data/items.csv"]}),
+    "export_with_tables": exported(WITH_TABLES),
+    "init": initialized,
 }
 
 
@@ -93,7 +94,7 @@ def definitions(node):
 
 
 def develop(run, folder):
-    with Cluster(run.runner.program, REGIONS[:1], start=False, node_type=DevelopmentNode) as cluster:
+    with Cluster(run.runner, REGIONS[:1], start=False, node_type=DevelopmentNode) as cluster:
         node, = cluster
         node.arguments = ("--schemas", str(folder))
         node.start(wait=False)
@@ -102,7 +103,7 @@ def develop(run, folder):
 
 
 def deploy(run, folder):
-    with Cluster(run.runner.program, REGIONS[:1]) as cluster:
+    with Cluster(run.runner, REGIONS[:1]) as cluster:
         node, = cluster
         out, export = Path(cluster.directory, "out"), Path(cluster.directory, "export")
         statuses = {"dry run": schema(node, "apply", str(folder), "--dry-run").returncode,
@@ -121,11 +122,10 @@ def deploy(run, folder):
 
 def observe(run):
     seen = {}
-    for name, (since, write) in FOLDERS.items():
-        if run.includes(name, since):
-            with tempfile.TemporaryDirectory() as parent:
-                folder = Path(parent, "game")
-                write(run.author, folder)
-                seen[name] = {**deploy(run, folder), "development": develop(run, folder)}
-            run.expect(name, since, seen[name]["statuses"], dict.fromkeys(seen[name]["statuses"], 0))
+    for name, write in FOLDERS.items():
+        with tempfile.TemporaryDirectory() as parent:
+            folder = Path(parent, "game")
+            write(run.author, folder)
+            seen[name] = {**deploy(run, folder), "development": develop(run, folder)}
+        run.expect(name, seen[name]["statuses"], dict.fromkeys(seen[name]["statuses"], 0))
     return seen

@@ -1,34 +1,23 @@
-"""The programs of one release, and the version that runs them."""
+"""The programs of the previous release, and the version that runs them."""
 import re
 import time
 from datetime import datetime
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from support.releases import Release
-
 DAY_MS = 86400000
 TIMESTAMP = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z|\+00)")
 
 
-class Version(NamedTuple):
-    release: Release  # without a commit for the current program
-    program: Path
-
-
 class Run(NamedTuple):
     """Each kind of program has a function `observe(run)`, which returns a JSON value for the name of each program."""
-    author: Version  # the programs were written for this release, or for an earlier one
-    runner: Version
-    names: tuple[str, ...] = ()  # if there are any, only these programs are needed
+    author: Path  # the previous release, for which the programs were written
+    runner: Path
 
-    def includes(self, name: str, since: str) -> bool:
-        return self.author.release.is_at_least(since) and (not self.names or name in self.names)
-
-    def expect(self, name: str, since: str, seen: Any, intended: Any) -> None:
+    def expect(self, name: str, seen: Any, intended: Any) -> None:
         """A program must work on the release for which it was written. Otherwise, it could fail alike everywhere."""
-        if self.runner.release.version == since and seen != intended:
-            raise AssertionError(f"on {since}, {name} gives {seen!r} instead of {intended!r}")
+        if self.runner == self.author and seen != intended:
+            raise AssertionError(f"on the previous release, {name} gives {seen!r} instead of {intended!r}")
 
 
 def relative(time_ms: float) -> str:

@@ -13,32 +13,30 @@ from support.cluster import REGIONS, Cluster
 from support.http_client import token
 from support.players import succeed
 from support.postgres import Postgres
+from support.releases import PREVIOUS
 from support.waits import wait_for
 
 FOLDER = Path(__file__).with_name("sql")
 DATABASE = "game"
-UNPACK = "DO $$ BEGIN PERFORM pack_events(false); END $$;\n"
 OWN_ROW = re.compile(r"(^|\|)gs\.")  # of an event or aggregate that the node writes for itself
 LAG = "SELECT (SELECT max(position) FROM global_state.delta_log) - position FROM global_state.projection"
 
 
-def read_scripts(release):
-    """Yields the name, first release and text of each script."""
-    for path in sorted(FOLDER.glob("*/*.sql")):
-        yield path.stem, path.parent.name, (text := path.read_text(encoding="utf-8"))
-        if path.stem.startswith("table_"):  # it needs event_store to be a table
-            yield "unpacked_" + path.stem, "0.5.0", UNPACK + text
+def read_scripts():
+    """Yields the name and text of each script."""
+    for path in sorted(FOLDER.glob("*.sql")):
+        yield path.stem, path.read_text(encoding="utf-8")
     for page in ("sql/QUERIES.md", "docs/postgresql.md"):
-        for block in re.findall(r"^```sql\n(.*?)^```", release.read(page), re.MULTILINE | re.DOTALL):
+        for block in re.findall(r"^```sql\n(.*?)^```", PREVIOUS.read(page), re.MULTILINE | re.DOTALL):
             for query in block.split("\n\n"):
-                yield "manual: " + query.splitlines()[0].removeprefix("-- "), release.version, query
+                yield "manual: " + query.splitlines()[0].removeprefix("-- "), query
 
 
 def fill(server, run):
     """Lets a node write its events, and stops it so that it does not compete for locks."""
     url = server.create(DATABASE)
     server.query(f"SELECT pg_create_logical_replication_slot('{DATABASE}', 'test_decoding')", DATABASE)
-    with Cluster(run.runner.program, REGIONS[:1], DATABASE_URL=url) as cluster:
+    with Cluster(run.runner, REGIONS[:1], DATABASE_URL=url) as cluster:
         node, = cluster
         events = [*[event("player/ada", increment("/gold", 5), eventType="trade.settled")] * 20,
                   event("guild/red", assign("/motto", 'é "all"'), eventType="renamed", data={"match": "m1"})]
@@ -62,9 +60,8 @@ def observe(run):
     seen = {}
     with Postgres(wal_level="logical") as server:
         fill(server, run)
-        for name, since, script in read_scripts(run.author.release):
-            if run.includes(name, since):
-                seen[name] = execute(server, script)
-                rows = re.findall(r"^-- => (.*)", script, re.MULTILINE) or seen[name]["rows"]
-                run.expect(name, since, seen[name], {"rows": rows, "errors": []})
+        for name, script in read_scripts():
+            seen[name] = execute(server, script)
+            rows = re.findall(r"^-- => (.*)", script, re.MULTILINE) or seen[name]["rows"]
+            run.expect(name, seen[name], {"rows": rows, "errors": []})
     return seen

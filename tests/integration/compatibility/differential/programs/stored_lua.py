@@ -1,6 +1,6 @@
 """Stored actions and checks. The old release stores them and their data, and they run after an upgrade of that store.
 
-Each folder in lua/ is a backend for `schema apply`. README.md explains the steps in its comments."""
+The folder lua/ is a backend for `schema apply`. README.md explains the steps in its comments."""
 import json
 import re
 import time
@@ -27,11 +27,10 @@ class Step(NamedTuple):
 
 class Program(NamedTuple):
     name: str
-    since: str
     steps: list[Step]
 
 
-def read_program(path: Path, since: str) -> Program:
+def read_program(path: Path) -> Program:
     own = ("hero" if path.parent.name == "actions" else path.stem) + "/@"
     steps = []
     for line in path.read_text(encoding="utf-8").splitlines():
@@ -41,12 +40,11 @@ def read_program(path: Path, since: str) -> Program:
             steps.append(Step(verb, (aggregate or own).replace("@", player_id(path.stem)),
                               body and json.loads(body.replace("@", player_id(path.stem))), intended))
     assert steps, f"{path} has no steps"
-    return Program(path.stem, since, steps)
+    return Program(path.stem, steps)
 
 
 def read_programs() -> list[Program]:
-    programs = [read_program(path, backend.name) for backend in sorted(FOLDER.iterdir())
-                for path in sorted([*backend.glob("*.lua"), *backend.glob("actions/*.lua")])]
+    programs = [read_program(path) for path in sorted([*FOLDER.glob("*.lua"), *FOLDER.glob("actions/*.lua")])]
     assert len({each.name for each in programs}) == len(programs), "two programs have the same name"
     return programs
 
@@ -80,10 +78,10 @@ def take_step(run, node, program, step):
     seen = {name: body[name] for name in ("result", "state", "code", "reason", "line", "violations") if name in body}
     if response.status >= 300:
         texts = [body["code"], body.get("reason", ""), *(each["detail"] for each in body.get("violations", []))]
-        run.expect(program.name, program.since, step.intended if step.intended in texts else body, step.intended)
+        run.expect(program.name, step.intended if step.intended in texts else body, step.intended)
     elif step.intended:
         is_json = not re.fullmatch(r"(?!null|true|false)[a-z].*", step.intended)
-        run.expect(program.name, program.since, body.get("result", body.get("state")),
+        run.expect(program.name, body.get("result", body.get("state")),
                    json.loads(step.intended) if is_json else step.intended)
     return {"status": response.status, **seen}
 
@@ -106,18 +104,16 @@ def play(run, node, program):
 
 
 def observe(run):
-    programs = [each for each in read_programs() if run.includes(each.name, each.since)]
+    programs = read_programs()
     limits = dict.fromkeys(("GS_RATE_PLAYER", "GS_PLAYER_BYTES", "GS_PLAYER_CPU_MS"), "0")
-    with Cluster(run.author.program, REGIONS[:1], **limits) as cluster:
+    with Cluster(run.author, REGIONS[:1], **limits) as cluster:
         node, = cluster
-        for backend in sorted(FOLDER.iterdir()):
-            if run.author.release.is_at_least(backend.name):
-                done = schema(node, "apply", str(backend))
-                assert done.returncode == 0, done
+        done = schema(node, "apply", str(FOLDER))
+        assert done.returncode == 0, done
         for program in programs:
             for step in (step for step in program.steps if step.verb == "given"):
                 succeed(node.call_linked("PUT", "/state/" + step.aggregate, step.body, WAIT))
         node.stop()
-        cluster.program = str(run.runner.program)
+        cluster.program = str(run.runner)
         node.start()
         return {program.name: play(run, node, program) for program in programs}

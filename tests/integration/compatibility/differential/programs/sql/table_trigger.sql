@@ -1,2 +1,2 @@
 CREATE FUNCTION public.announce() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NOTIFY events; RETURN NULL; END $$;
-CREATE TRIGGER announce AFTER INSERT ON event_store FOR EACH ROW EXECUTE FUNCTION public.announce();
+CREATE TRIGGER announce AFTER INSERT ON event_rows FOR EACH ROW EXECUTE FUNCTION public.announce();

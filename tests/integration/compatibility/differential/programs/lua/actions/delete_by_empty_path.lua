@@ -1,6 +1,6 @@
 --: given {"name": "Ada"}
---: call
---: get => not_found
+--: call => rule_failed
+--: get => {"name": "Ada"}
 function run(ctx)
   ctx.change("hero", ctx.player, {{op = "unset", path = {}}})
 end

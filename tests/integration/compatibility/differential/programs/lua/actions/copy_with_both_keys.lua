@@ -1,6 +1,6 @@
--- The copy is a work table: names map to counts, and positions to names.
+-- In a copy, the position 1 and the name "1" are one key.
 --: given {"bag": {"1": 5, "axe": 2}}
---: call => [5, "1", "axe"]
+--: call => ["1", "1", "axe"]
 function run(ctx)
   local bag = ctx.read("hero", ctx.player).bag
   local work, position = table.copy(bag), 0

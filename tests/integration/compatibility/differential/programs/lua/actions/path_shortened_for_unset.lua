@@ -1,6 +1,6 @@
 --: given {"name": "Ada", "quests": {"ring": {"step": 1}, "sword": {"step": 2}}}
---: call
---: get => {"name": "Ada", "quests": {"sword": {"step": 2}}}
+--: call => rule_failed
+--: get => {"name": "Ada", "quests": {"ring": {"step": 1}, "sword": {"step": 2}}}
 function run(ctx)
   local path = {"quests", "ring", "step"}
   path[#path] = nil

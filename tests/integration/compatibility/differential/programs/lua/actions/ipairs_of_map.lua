@@ -1,6 +1,6 @@
--- Numbered slots are no list.
+-- A loop with ipairs finds numbered slots.
 --: given {"slots": {"1": "axe", "2": "bow"}}
---: call => [0, 0]
+--: call => [2, 2]
 function run(ctx)
   local slots, counts = ctx.read("hero", ctx.player).slots, {0, 0}
   for _ in ipairs(slots) do counts[1] = counts[1] + 1 end

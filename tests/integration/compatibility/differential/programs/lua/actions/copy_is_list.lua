@@ -1,5 +1,6 @@
+-- The length of a copy counts its members.
 --: given {"loot": {"gold": 5}}
---: call => "map"
+--: call => "list"
 local heroes = require("heroes")
 
 function run(ctx)

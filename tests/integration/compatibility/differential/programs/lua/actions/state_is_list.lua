@@ -1,5 +1,6 @@
+-- The key 1 finds the member "1".
 --: given {"slots": {"1": "axe"}}
---: call => "map"
+--: call => "list"
 local heroes = require("heroes")
 
 function run(ctx)

@@ -1,5 +1,5 @@
 --: given {"bag": {"2": 1, "axe": 1}}
---: call => ["unknown", "unknown", "bow"]
+--: call => ["bow", "unknown", "bow"]
 local ITEMS = {"sword", "bow"}
 
 function run(ctx)

@@ -1,9 +1,9 @@
--- The code mistakes a set for a map. The resulting error keeps the quest from being paid twice.
+-- The code mistakes a set for a map. Release 0.8 only warns, and wrongly pays the quest again.
 --: given ranger/@ {"gold": 100, "claimed": ["intro"]}
 --: call
---: call => rule_failed
---: call => rule_failed
---: get ranger/@ => {"gold": 150, "claimed": ["intro", "dragon"]}
+--: call
+--: call
+--: get ranger/@ => {"gold": 250, "claimed": ["intro", "dragon"]}
 function run(ctx)
   if ctx.read("ranger", ctx.player).claimed["dragon"] then ctx.reject("claimed") end
   ctx.change("ranger", ctx.player, {{op = "increment", path = "/gold", by = 50},

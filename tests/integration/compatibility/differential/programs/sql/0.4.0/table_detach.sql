@@ -1,3 +1,0 @@
--- => 0
-ALTER TABLE event_store DETACH PARTITION :month;
-SELECT count(*) FROM event_store;

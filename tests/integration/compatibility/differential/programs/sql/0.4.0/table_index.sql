@@ -1,1 +1,0 @@
-CREATE INDEX by_match ON event_store ((data->>'match'));

@@ -1,1 +1,0 @@
-CREATE PUBLICATION events FOR TABLE event_store;

@@ -1,0 +1,1 @@
+CREATE INDEX by_match ON event_rows ((data->>'match'));

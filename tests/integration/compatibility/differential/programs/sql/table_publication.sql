@@ -1,0 +1,1 @@
+CREATE PUBLICATION events FOR TABLE event_rows;
