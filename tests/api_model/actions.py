@@ -46,8 +46,7 @@ def define(regions: Regions) -> None:
     for name in (NAME, DUE):
         expect_status("action", regions.call(region, "PUT", f"/actions/{name}", {"source": source}), 200)
     regions.synchronise()
-    if regions.release >= (0, 5):
-        deploy(regions, region, source)
+    deploy(regions, region, source)
 
 
 def deploy(regions: Regions, region: str, source: str) -> None:
@@ -55,9 +54,9 @@ def deploy(regions: Regions, region: str, source: str) -> None:
     node = regions.cluster[region]
     reading = source.replace("local seen =", 'assert(ctx.data("rules").model.holds) local seen =')
     shared = {}
-    if regions.release >= (0, 8):  # The action fails if it loses the folder's declaration.
-        shared["actions/gs.all.json"] = {"oneKeyForm": True}
-        reading = reading.replace("local seen =", 'assert(#{["1"] = true} == 1) local seen =')
+    # The action fails if it loses the folder's declaration.
+    shared["actions/gs.all.json"] = {"oneKeyForm": True}
+    reading = reading.replace("local seen =", 'assert(#{["1"] = true} == 1) local seen =')
     for holds in ("true", "false"):
         done = backends.apply(node, {f"actions/{NAME}.lua": reading, f"actions/{DUE}.lua": source,
                                      "data/rules.csv": f"id,holds\nmodel,{holds}\n", **shared})

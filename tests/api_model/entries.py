@@ -82,7 +82,7 @@ def entries(session: Session, step: Step) -> None:
     if wanted[limit:]:
         rest = {name: value for name, value in query.items() if name not in ("from", "limit")}
         expect("entries: after a cursor", get({**rest, "cursor": page["cursor"]})["entries"], wanted[limit:], where)
-    if "last" in step and rows[:-step["last"]] and session.regions.release >= (0, 4):
+    if "last" in step and rows[:-step["last"]]:
         rest = {name: value for name, value in query.items() if name != "last"}
         expect("entries: older", get({**rest, "cursor": page["older"]})["entries"], rows[:-step["last"]][::-1], where)
 

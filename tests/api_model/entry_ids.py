@@ -16,7 +16,7 @@ def entries_of(state: State, path: Path) -> list[Entry]:
 
 def without_ids(session: Session, key: str, state: State, path: Path, rows: list[dict[str, Any]]) -> list[Any]:
     """Checks that an entry of a log has the same id and time in every region and at all times."""
-    if state.shown(path) == LOG and session.regions.release >= (0, 4):
+    if state.shown(path) == LOG:
         entries, values, known = entries_of(state, path), state.value(path), session.entry_ids[key, path]
         for row in (row for row in rows if values[row["index"]:][:1] == [row["value"]]):
             seen = [row["id"], row["time"]]

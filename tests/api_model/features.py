@@ -38,7 +38,6 @@ FEATURES = {  # and what counts as taking effect
     "action": "an action read the aggregate and wrote to it",
     "timer": "an action set or canceled a timer of the aggregate, or such a timer fired",
 }
-SINCE_0_4 = ("action", "timer")
 Pair = frozenset[str]
 EXCLUDED = {  # pairs that the docs rule out
     # A volatile aggregate is only in memory and has no history. Its `initial` values would be rights without a log.
@@ -57,8 +56,8 @@ def pairs_of(features: Iterable[str]) -> set[Pair]:
 
 
 class Coverage:
-    def __init__(self, release: tuple[int, int]) -> None:
-        self.pairs = pairs_of(name for name in FEATURES if release >= (0, 4) or name not in SINCE_0_4) - EXCLUDED
+    def __init__(self) -> None:
+        self.pairs = pairs_of(FEATURES) - EXCLUDED
         self.met: collections.Counter[Pair] = collections.Counter()
 
     def add(self, features: Iterable[str]) -> None:

@@ -6,7 +6,7 @@ from typing import Any, Callable, Iterator, Optional
 from scenario import Scenario
 from session import Step
 from state import ABSENT
-from vocabulary import FIELDS, INDEXED, RULES, RULES_SINCE_0_4, WORDS, Op, Vocabulary, op
+from vocabulary import FIELDS, INDEXED, RULES, VALUE_RULES, WORDS, Op, Vocabulary, op
 from world import CHOSEN_ID, DURABLE_TYPES, IDS, REGIONS, TYPES, VOLATILE_TYPE, type_of
 
 Steps = Iterator[Step]
@@ -40,7 +40,7 @@ class Draws:
     def __init__(self, rng: random.Random, scenario: Scenario, key: str) -> None:
         self.rng, self.scenario, self.key = rng, scenario, key
         self.session, self.world = scenario.session, scenario.world
-        self.count, self.release = 0, scenario.regions.release
+        self.count = 0
 
     def region(self, other_than: Optional[str] = None) -> str:
         """A region that accepts writes. During a separation, mostly one that can reach the aggregate's home."""
@@ -60,8 +60,8 @@ class Draws:
         return drained if drained in self.scenario.regions.running() and self.rng.random() < 0.4 else self.region()
 
     def transport(self) -> dict[str, str]:
-        newer = [{"via": "socket+close"}, {"via": "socket+subscribe"}] if self.release >= (0, 4) else [{}, {}]
-        return self.rng.choice([{"via": "socket"}, {"via": "msgpack"}, *newer, *[{}] * 4])
+        ways = ("socket", "msgpack", "socket+close", "socket+subscribe")
+        return self.rng.choice([*({"via": way} for way in ways), *[{}] * 4])
 
     def neighbour(self, key: str) -> str:
         """Another aggregate that one event can change together with this one."""
@@ -69,7 +69,7 @@ class Draws:
         return self.rng.choice([f"{kind}/{name}" for kind in kinds for name in IDS if f"{kind}/{name}" != key])
 
     def words(self, key: str, region: str) -> Vocabulary:
-        return Vocabulary(self.rng, self.world.state(key, region), self.world.schema(key), self.release)
+        return Vocabulary(self.rng, self.world.state(key, region), self.world.schema(key))
 
     def step(self, action: str, region: Optional[str] = None, **members: Any) -> Step:
         self.count += 1
@@ -100,13 +100,13 @@ class Draws:
         options.update(self.transport())
         if rng.random() < 0.02:
             options["probe"] = True  # sent even if the home is unreachable, which takes a second
-        if self.release >= (0, 5) and self.count % 3 == 0:
+        if self.count % 3 == 0:
             options["borrows"] = True
-        elif self.release >= (0, 8) and self.count % 5 < 2:
+        elif self.count % 5 < 2:
             options["claims"] = True
-        if self.release >= (0, 4) and rng.random() < 0.12:
+        if rng.random() < 0.12:
             return self.call(key, region, **options)
-        if self.release >= (0, 8) and self.count % 4 == 1:
+        if self.count % 4 == 1:
             options["deadline"] = (0, 2, 3, 5, 60_000)[self.count % 5]  # milliseconds; the small ones race the write
         if chance < 0.8 and rng.random() < 0.15:
             options["once"] = f"daily-{rng.randint(1, 3)}"
@@ -142,13 +142,13 @@ class Draws:
     def call(self, key: str, region: str, **options: Any) -> Step:
         if options.get("via") == "socket+subscribe":  # a live query does not wait for a call (docs/live.md)
             options["via"] = "socket"
-        if self.release >= (0, 5) and not options.get("keyed") and self.rng.random() < 0.3:
+        if not options.get("keyed") and self.rng.random() < 0.3:
             options["once"] = f"daily-{self.rng.randint(1, 3)}"
         return {**self.events(key, region, "single", **options), "do": "call"}
 
     def create(self, key: str) -> Step:
         region = self.region()
-        if self.release >= (0, 4) and self.rng.random() < 0.6:
+        if self.rng.random() < 0.6:
             keys = [key, self.rng.choice([self.neighbour(key), f"{type_of(self.neighbour(key))}/{CHOSEN_ID}"])]
             changes = {each: self.words(each, region).ops() for each in keys}
             mode = self.rng.choice(("single", "single", "batch", "atomic"))
@@ -178,9 +178,9 @@ class Draws:
         if "cancel" in target and self.rng.random() < 0.15:
             region = self.region()
             return self.step("rollback_twice", region, on=key, **target, **{"and": self.region(region)})
-        if self.release >= (0, 5) and self.count % 3 == 0:
+        if self.count % 3 == 0:
             target["borrows"] = True
-        elif self.release >= (0, 8) and self.count % 5 < 2:
+        elif self.count % 5 < 2:
             target["claims"] = True
         return self.step("rollback", on=key, **target, **self.rng.choice([{}, {}, {"keyed": True}, {"dryRun": True}]))
 
@@ -210,9 +210,8 @@ class Draws:
         parts += [{"last": count}] if path in ("/log", "/chat") else [
             {"around": rng.choice(names), "neighbors": rng.choice((1, 3))}, {"members": ",".join(rng.sample(names, 2))}]
         times, order = [{}, {}, {}, {"after": self.earlier(key), "byTime": rng.random() < 0.5}], {}
-        if self.release >= (0, 4):
-            parts.append({"order": "desc", "limit": count} if path in ("/log", "/chat") else
-                         {"members": "|".join(rng.sample(names, 2)), "separator": "|"})
+        parts.append({"order": "desc", "limit": count} if path in ("/log", "/chat") else
+                     {"members": "|".join(rng.sample(names, 2)), "separator": "|"})
         if path == "/board":
             parts.append({"minScore": 200, "maxScore": 700, "limit": count})
             times += [{"season": rng.randint(0, words.state.seasons.get(("board",), 0))}] * 3
@@ -243,7 +242,7 @@ class Draws:
         def rules() -> list[str]:
             return self.rng.sample(("/owner", "/name", "/items", "/bans", "id", "*"), 2)
 
-        ops = [*PLAYER_OPS, *["update"] * (self.release >= (0, 4))]
+        ops = [*PLAYER_OPS, "update"]
         return {"read": rules(), "write": {path: {"who": rules(), "ops": self.rng.sample(ops, 9)} for path in
                                            self.rng.sample(("", "/bag/*", *PLAYER_FIELDS), 4)}}
 
@@ -257,8 +256,8 @@ class Draws:
             if chance < 0.35:
                 for path in rng.sample(sorted(RULES), 3):
                     declare(document, path, **RULES[path])
-                for path in rng.sample(sorted(RULES_SINCE_0_4), 2) * (self.release >= (0, 4)):
-                    declare(document, path, **RULES_SINCE_0_4[path])
+                for path in rng.sample(sorted(VALUE_RULES), 2):
+                    declare(document, path, **VALUE_RULES[path])
             elif chance < 0.55:
                 for path in rng.sample([path for path in FIELDS if kind != VOLATILE_TYPE or FIELDS[path][0] != "b"], 5):
                     declare(document, path if "/bag" not in path else "/bag/*")

@@ -7,7 +7,7 @@ from generate import COLLECTIONS, Draws, Steps, declare, rename
 from own_keys import own_key_steps
 from scenario import Scenario
 from session import Step
-from vocabulary import FIELDS, GAIN, RULES, RULES_SINCE_0_4, WORDS, Op, Vocabulary, op
+from vocabulary import FIELDS, GAIN, RULES, VALUE_RULES, WORDS, Op, Vocabulary, op
 from world import DURABLE_TYPES, REGIONS, VOLATILE_TYPE, type_of
 
 RANDOM_STEPS = 3  # between two faults
@@ -45,8 +45,7 @@ class Recipes(Draws):
                                    VOLATILE_TYPE)
             if "erasure" in self.focus and self.rng.random() < 0.5:
                 yield from self.schema(lambda document: document.update(personal=True))
-            if "expiry" in self.focus and "volatile" not in self.focus and self.release >= (0, 7) and (
-                    self.rng.random() < 0.3):
+            if "expiry" in self.focus and "volatile" not in self.focus and self.rng.random() < 0.3:
                 yield from self.schema(lambda document: document.update(expiry="confirmed"))
             if "gain" in self.focus:
                 yield from self.schema(lambda document: declare(document, "/xp", **GAIN))
@@ -66,7 +65,7 @@ class Recipes(Draws):
         work = [*["eviction"] * (self.last_fault == "evict"), "breach", *work, "outage", "room"]
         work += ["expiry"] * ("expiry" in due or "expiry" in self.focus and self.next_fault == "separate"
                               and self.rng.random() < 0.5)
-        if "expiry" in self.focus and "volatile" not in self.focus and self.release >= (0, 7):
+        if "expiry" in self.focus and "volatile" not in self.focus:
             if self.last_fault == "lapse" and self.next_fault == "join" and self.rng.random() < 0.5:
                 work = []  # Otherwise some write would almost always reuse the id.
             work.insert(0, "renewal" if self.last_fault in ("separate", "stop") else "reuse")
@@ -107,7 +106,7 @@ class Recipes(Draws):
         yield self.touch(region)
         yield self.touch(self.region(region))
         yield self.step("move_home", on=self.key, to=self.region())
-        if self.release >= (0, 5) and self.count % 3 == 0:
+        if self.count % 3 == 0:
             yield from self.schema(lambda document: document.update(writes="home", homeFollows="player"))
 
     def make_action(self) -> Steps:
@@ -182,7 +181,7 @@ class Recipes(Draws):
         yield self.patch(*ops, once=name)
         if "rollback" in self.focus and self.rng.random() < 0.5:
             yield self.step("rollback", on=self.key, **self.rng.choice([{"to": before}, {"cancel": before + 1}]))
-        by_action = self.release >= (0, 5) and self.rng.random() < 0.5
+        by_action = self.rng.random() < 0.5
         yield self.step("call" if by_action else "events", events=[{self.key: ops}], once=name)
 
     def make_guard(self) -> Steps:
@@ -271,7 +270,7 @@ class Recipes(Draws):
 
     def make_worker(self) -> Steps:
         if self.session.queue is None or self.rng.random() < 0.2:
-            waits = self.release >= (0, 8) and self.count % 3 == 0
+            waits = self.count % 3 == 0
             yield self.step("subscribe", **({"storedIn": 2} if waits else {}))
         if self.rng.random() < 0.15:
             yield self.step("park", on=self.key)
@@ -337,7 +336,7 @@ class Recipes(Draws):
         yield self.step("player_read", on=self.key, player=WORDS[0])
         for _ in range(3):
             yield self.as_player(self.key)
-        if self.release >= (0, 4) and self.rng.random() < 0.5:
+        if self.rng.random() < 0.5:
             yield from own_key_steps(self)
 
     def make_gain(self) -> Steps:
@@ -364,11 +363,11 @@ class Recipes(Draws):
         def changes(count: int) -> Steps:
             for _ in range(count):
                 yield from self.everywhere(lambda words: words.contested(field, random.Random(habit)))
-            if field == "/chat" and self.release >= (0, 4):
+            if field == "/chat":
                 yield self.step("new_entries", on=self.key, limit=rng.choice((2, 100)))
 
-        if field in RULES_SINCE_0_4 and self.release >= (0, 4) and rng.random() < 0.5:
-            yield from self.schema(lambda document: declare(document, field, **RULES_SINCE_0_4[field]))
+        if field in VALUE_RULES and rng.random() < 0.5:
+            yield from self.schema(lambda document: declare(document, field, **VALUE_RULES[field]))
         yield from changes(2)
         yield self.step("read", region, on=self.key)
         base, document = self.count, self.words(self.key, region).document(field)

@@ -4,7 +4,6 @@ import itertools
 import json
 import re
 import signal
-import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -58,9 +57,6 @@ class Regions:
         self.drained: Optional[str] = None
         self.is_suspended = False  # the stopped region
         self.usage = Usage(self.clients[REGIONS[0]].call("GET", "/openapi.json").json)
-        # Scenarios use only the features of the program's release.
-        version = re.search(r"(\d+)\.(\d+)", subprocess.check_output([program, "--version"], text=True))
-        self.release = (int(version[1]), int(version[2]))
         self.chosen_ids: set[str] = set()
         self.feed_starts: dict[str, str] = {}  # each region's cursor at the start of the round
         self.followed: dict[str, Any] = {}  # the live messages of the latest `sockets.exchange`
@@ -235,7 +231,7 @@ class Regions:
             return None
 
         answer = wait_for_progress(f"{region} serves state", first_response, every=0.02)
-        if self.release >= (0, 4) and time.monotonic() - begun < PEER_WAIT_SECONDS:
+        if time.monotonic() - begun < PEER_WAIT_SECONDS:
             assert code_of(answer) != "not_caught_up", f"{region} serves state before it has caught up: {answer.body}"
         self.cluster[region].wait_ready()
 

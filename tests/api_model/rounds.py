@@ -62,8 +62,7 @@ def inject(regions: Regions, scenarios: list[Scenario], step: Step) -> None:
 
 def play_round(regions: Regions, faults: list[Step], sources: list[Source]) -> list[Scenario]:
     regions.undo_growth()
-    if regions.release >= (0, 4):
-        actions.define(regions)
+    actions.define(regions)
     regions.begin_round()
     scenarios = [Scenario(regions) for _ in sources]
     for index, fault in enumerate([*faults, {"do": "join"}]):

@@ -33,7 +33,7 @@ SHRINK_PATIENCE_SECONDS = 3
 class Run:
     def __init__(self, regions: Regions, options: argparse.Namespace) -> None:
         self.regions, self.options = regions, options
-        self.coverage = Coverage(regions.release)
+        self.coverage = Coverage()
         self.failures: dict[str, list[Scenario]] = collections.defaultdict(list)  # by the kind of difference
         self.totals: collections.Counter[str] = collections.Counter()
         self.skipped: collections.Counter[str] = collections.Counter()

@@ -19,8 +19,8 @@ QUEST = ("open", "done", "failed")
 RULES = {"/name": {"maxLength": 4}, "/owner": {"immutable": True}, "/gold": {"max": 150}, "/items": {"maxSize": 2},
          "/best": {"max": 70}, "/bag/*": {"min": 0}, "/board": {"maxSize": 3}, "/log": {"maxSize": 4},
          "/quest": {"transitions": {"": ["open"], "open": ["done", "failed"], "done": ["open"]}}}
-RULES_SINCE_0_4 = {"/level": {"value": "integer"}, "/bans": {"maxLength": 4}, "/chat": {"maxBytes": 25},
-                   "/pick": {"maxBytes": 6}, "/board": {"ties": "first"}}
+VALUE_RULES = {"/level": {"value": "integer"}, "/bans": {"maxLength": 4}, "/chat": {"maxBytes": 25},
+               "/pick": {"maxBytes": 6}, "/board": {"ties": "first"}}
 GAIN = {"maxGain": {"by": 90, "perSeconds": 86400}}  # for /xp
 INDEXED = ("/name", "/gold", "/items", "/open", "/best", "/gems", "/log", "/chat")
 
@@ -32,8 +32,8 @@ def op(name: str, path: str, **members: Any) -> Op:
 class Vocabulary:
     """Draws for one aggregate in a given state. Most of what it draws is valid."""
 
-    def __init__(self, rng: random.Random, state: State, schema: Schema, release: tuple[int, int] = (0, 3)) -> None:
-        self.rng, self.state, self.schema, self.release = rng, state, schema, release
+    def __init__(self, rng: random.Random, state: State, schema: Schema) -> None:
+        self.rng, self.state, self.schema = rng, state, schema
 
     def any_name(self, path: str) -> str:
         """The field under one of its names."""
@@ -130,7 +130,7 @@ class Vocabulary:
             return op(rng.choice(("enable", "disable")), path)
         if kind in ("max", "min"):
             return op(kind, path, by=rng.randint(1, 90))
-        if kind == "leaderboard" and self.release >= (0, 4) and rng.random() < 0.25:
+        if kind == "leaderboard" and rng.random() < 0.25:
             season = max(0, self.state.seasons.get(("board",), 0) - rng.choice((0, 1)))
             return rng.choice([op("score", path, member=word, max=self.score(), season=season),
                                op("strike", path, member=word, season=season)])
@@ -139,7 +139,7 @@ class Vocabulary:
                                op("score", path, member=word, by=rng.randint(-9, 50)), self.season(rng.randint(-1, 1)),
                                op("score", path, member=word, **{rng.choice(("max", "min")): self.score()})])
         length = len(now) if isinstance(now, list) else 0
-        if kind in ("list", "log") and length and self.release >= (0, 4) and rng.random() < 0.35:
+        if kind in ("list", "log") and length and rng.random() < 0.35:
             entry = rng.choice([*range(length), *range(length), "deleted"])  # see entry_ids.py
             return rng.choice([op("delete", path, entry=entry),
                                *[op("update", path, entry=entry, value=self.element())] * 2 * (kind == "log")])

@@ -348,7 +348,7 @@ class Write:
                 raise Difference("write: an id is reused before its expiry is confirmed", f"{key} in {self.region}")
             if editor.schema.has_homes:
                 self.check_single_home(key, event)
-            if editor.schema.ttl and self.session.regions.release >= (0, 4):
+            if editor.schema.ttl:
                 self.set_access_clock(key, event)
             self.session.took_effect(key, *self.features(key, prediction))
         self.session.commit(self.step, event, self.event_type(index))
