@@ -5,6 +5,7 @@ usage: test_released_clients.py GLOBALSTATE DRIVER [CASE...]
 The library, the suite and the router come from git history. The suite gives the library every address, so the library
 does not contact its default port."""
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -13,9 +14,18 @@ from pathlib import Path
 from support.releases import PREVIOUS
 
 
+def take_upgrade_steps(support):
+    """The release's tests give each node a port for streams, which the changelog says to replace with the HTTP port."""
+    for path in support.glob("*.py"):
+        text = re.sub(r"(\w+)\.http_port, \1\.stream_port, \1\.gossip_port = free_port\(\), .*",
+                      r"\1.http_port = \1.stream_port = free_port(); \1.gossip_port = free_port()", path.read_text())
+        path.write_text(re.sub(r' +"STREAM_ADDR": f.*\n', "", text))
+
+
 def main(program, *arguments):
     with tempfile.TemporaryDirectory(prefix="gs-released-") as folder:
         PREVIOUS.extract(Path(folder))
+        take_upgrade_steps(Path(folder, "tests/support"))
         suite = Path(folder, "tests/conformance/clients/test_clients.py")
         return subprocess.call([sys.executable, suite, os.path.abspath(program), *arguments],
                                env={**os.environ, "PYTHONPATH": f"{folder}/tests"})
