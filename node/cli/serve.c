@@ -492,7 +492,6 @@ static int start_node(struct service *service, struct gs_problem *problem) {
     const struct gs_serve_config *config = &service->config;
     const gs_cluster cluster = gs_shard_cluster(config->cluster, config->shard);
     gs_cache_budget_set(config->memory_bytes);
-    gs_cache_budget_set_strict(config->limits_work);
     fit_allocator(config->memory_bytes);
     struct gs_node_config node = {
         .loop = &service->loop,
@@ -514,7 +513,6 @@ static int start_node(struct service *service, struct gs_problem *problem) {
                 .start_wait_ms = config->start_wait_ms,
                 .catch_up_timeout_ms = config->catch_up_timeout_ms,
                 .awaits_peer = config->awaits_peer,
-                .limits_work = config->limits_work,
                 .close_after_ms = config->close_after_ms,
                 .suspend_after_ms = config->suspend_after_ms,
                 .fence_after_ms = config->fence_after_ms,

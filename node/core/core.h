@@ -121,7 +121,6 @@ struct gs_core_config {
                              NULL or "": it does not say */
     uint32_t reads;       /* the newest form that it reads: GS_FORM_NEWEST (forms.h) */
     bool attest_keeps;    /* checkpoints are attested: of a log that is whole, but is not to stay so */
-    bool limits_work;     /* GS_LIMIT_WORK: the limits on the work of a player's request apply to all requests */
     bool packs_eagerly;   /* for tests: gs_packer.is_eager */
     /* Where peers may dial us, as our member record says; GS_EINVAL at START if one is not valid. */
     uint32_t address_count;

@@ -48,7 +48,7 @@ static int report_too_big(const struct walk *walk) {
 
 /* Measuring the process's memory is slow, so that happens once for each MiB. */
 static int check_memory(struct walk *walk) {
-    if (walk->bytes > walk->admitted_bytes && gs_cache_budget_is_strict()) {
+    if (walk->bytes > walk->admitted_bytes) {
         walk->admitted_bytes = walk->bytes + (1 << 20);
         if (!gs_cache_budget_admits(walk->bytes, 0)) {
             return gs_problem_set(walk->problem, GS_ETOOBIG, NULL,

@@ -7,7 +7,6 @@
 
 enum { FULL_MIB = 1024, LEAST_MIB = 64 };
 
-static atomic_bool is_budget_strict;
 static _Atomic uint64_t budget_bytes = UINT64_MAX;
 
 void gs_cache_budget_set(uint64_t process_bytes) {
@@ -16,14 +15,6 @@ void gs_cache_budget_set(uint64_t process_bytes) {
 
 uint64_t gs_cache_budget_total(void) {
     return budget_bytes;
-}
-
-void gs_cache_budget_set_strict(bool is_strict) {
-    is_budget_strict = is_strict;
-}
-
-bool gs_cache_budget_is_strict(void) {
-    return is_budget_strict;
 }
 
 bool gs_cache_budget_admits(size_t held, size_t wanted) {

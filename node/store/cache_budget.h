@@ -14,10 +14,6 @@ uint64_t gs_cache_budget_total(void);
  * is below 1 GiB, down to a sixteenth. */
 size_t gs_cache_budget_share(size_t most_bytes);
 
-/* Whether reads, batches and rollbacks that do not fit into the budget are rejected (GS_LIMIT_WORK). */
-void gs_cache_budget_set_strict(bool is_strict);
-bool gs_cache_budget_is_strict(void);
-
 /* A request gets this share of the budget even on a full node, where the cache makes room for it. */
 enum { GS_REQUEST_BUDGET_SHARE = 8 };
 /* True if a request that holds `held` bytes may allocate `wanted` more: they are within its share, or the process stays

@@ -58,6 +58,19 @@ static bool is_unreadable(const struct gs_http_answer *answer) {
     return answer->status == 400 || answer->status == 413;
 }
 
+/* Returns true if the existing states of several rows do not fit into the node's memory together. */
+static bool is_too_large(const struct gs_import_batch *batch, const struct gs_http_answer *answer) {
+    return answer->status == 422 && batch->count - batch->skipped > 1;
+}
+
+static void open_refusals(struct gs_refusals *ret_refusals, const struct gs_import_batch *batch,
+                          const struct gs_http_answer *answer) {
+    gs_refusals_open(ret_refusals, answer, batch->count);
+    for (uint32_t i = 0; i < batch->skipped; i++) {
+        (void)gs_refusals_next(ret_refusals);
+    }
+}
+
 /* Retries until a response reports on the events. */
 static int post(const struct gs_import_sender *sender, struct gs_sender_connection *connection,
                 const struct gs_import_batch *batch, const char *key) {
@@ -68,7 +81,7 @@ static int post(const struct gs_import_sender *sender, struct gs_sender_connecti
                                               .shard = batch->shard};
     const struct gs_http_answer *answer = &connection->answer;
     int error = gs_sender_send(connection, &request);
-    if (error == 0 && answer->status / 100 != 2 && !is_unreadable(answer)) {
+    if (error == 0 && answer->status / 100 != 2 && !is_unreadable(answer) && !is_too_large(batch, answer)) {
         char why[GS_PROBLEM_DETAIL_MAX];
         gs_http_answer_refusal(answer, why, sizeof why);
         error = gs_problem_set(&connection->problem, GS_EIO, "", "%s returned %s", sender->url, why);
@@ -100,7 +113,7 @@ static void account(struct gs_import_sender *sender, struct gs_http_client *clie
                     const struct gs_http_answer *answer) {
     struct gs_refusals each;
     uint32_t rejected = 0;
-    gs_refusals_open(&each, answer, batch->count);
+    open_refusals(&each, batch, answer);
     pthread_mutex_lock(&sender->lock);
     for (; gs_refusals_next(&each); rejected++) {
         char why[GS_PROBLEM_DETAIL_MAX];
@@ -108,20 +121,20 @@ static void account(struct gs_import_sender *sender, struct gs_http_client *clie
         sender->rejected(sender->context, batch->lines[each.event], why);
     }
     sender->results.rejected += rejected;
-    count_taken(sender, client, batch->count - rejected);
+    count_taken(sender, client, batch->count - batch->skipped - rejected);
     pthread_mutex_unlock(&sender->lock);
     gs_refusals_close(&each);
 }
 
 static int send_batch(struct gs_import_sender *sender, struct gs_sender_connection *connection,
-                      struct gs_import_batch *batch, uint64_t refusals);
+                      struct gs_import_batch *batch, uint64_t refusals, const char *key);
 
 /* The next run retries a temporary rejection under the same key. Using another key as well would write the row twice.
  * The rows that move to the next key must also be the same in each run. */
 static bool are_final(const struct gs_import_batch *batch, const struct gs_http_answer *answer) {
     struct gs_refusals each;
     bool final = true;
-    for (gs_refusals_open(&each, answer, batch->count); final && gs_refusals_next(&each);) {
+    for (open_refusals(&each, batch, answer); final && gs_refusals_next(&each);) {
         final = gs_refusal_status(each.problem) != 503;
     }
     gs_refusals_close(&each);
@@ -137,39 +150,45 @@ static int try_anew(struct gs_import_sender *sender, struct gs_sender_connection
         return gs_problem_set(&connection->problem, GS_ENOMEM, "", "out of memory");
     }
     struct gs_refusals each;
-    for (gs_refusals_open(&each, &connection->answer, batch->count); gs_refusals_next(&each);) {
+    for (open_refusals(&each, batch, &connection->answer); gs_refusals_next(&each);) {
         copy(batch, each.event, anew);
     }
     gs_refusals_close(&each);
     gs_buffer_text(&anew->body, GS_IMPORT_BATCH_END);
     pthread_mutex_lock(&sender->lock);
-    count_taken(sender, connection->client, batch->count - anew->count);
+    count_taken(sender, connection->client, batch->count - batch->skipped - anew->count);
     pthread_mutex_unlock(&sender->lock);
     int error = anew->body.failed != 0 ? gs_problem_set(&connection->problem, GS_ENOMEM, "", "out of memory")
-                                       : send_batch(sender, connection, anew, refusals + 1);
+                                       : send_batch(sender, connection, anew, refusals + 1, NULL);
     gs_buffer_close(&anew->body);
     free(anew);
     return error;
 }
 
-/* Bisects the batch to isolate the invalid row. The next run splits it in the same way, and so uses the same keys. */
+/* Bisects the batch to isolate the invalid row. The next run splits it in the same way, and so uses the same keys.
+ * A batch that is too large may fit in the next run. Its rows therefore keep its `key` and their positions, by which
+ * the node identifies them. */
 static int send_halves(struct gs_import_sender *sender, struct gs_sender_connection *connection,
-                       struct gs_import_batch *batch, uint64_t refusals) {
-    const uint32_t ends[] = {0, batch->count / 2, batch->count};
+                       struct gs_import_batch *batch, uint64_t refusals, const char *key) {
+    const uint32_t ends[] = {batch->skipped, (batch->skipped + batch->count) / 2, batch->count};
     struct gs_import_batch *half = calloc(1, sizeof *half);
     if (half == NULL) {
         return gs_problem_set(&connection->problem, GS_ENOMEM, "", "out of memory");
     }
     int error = 0;
     for (int i = 0; i < 2 && error == 0; i++) {
-        half->count = 0;
+        half->skipped = key != NULL ? ends[i] : 0;
         half->body.length = 0;
+        for (half->count = 0; half->count < half->skipped; half->count++) {
+            gs_buffer_text(&half->body, half->count == 0 ? GS_IMPORT_BATCH_BEGIN "{}" : ",{}");
+            half->ends[half->count] = half->body.length;
+        }
         for (uint32_t event = ends[i]; event < ends[i + 1]; event++) {
             copy(batch, event, half);
         }
         gs_buffer_text(&half->body, GS_IMPORT_BATCH_END);
         error = half->body.failed != 0 ? gs_problem_set(&connection->problem, GS_ENOMEM, "", "out of memory")
-                                       : send_batch(sender, connection, half, refusals);
+                                       : send_batch(sender, connection, half, refusals, key);
     }
     gs_buffer_close(&half->body);
     free(half);
@@ -186,21 +205,22 @@ static void reject_row(struct gs_import_sender *sender, uint64_t line, const str
 }
 
 static int send_batch(struct gs_import_sender *sender, struct gs_sender_connection *connection,
-                      struct gs_import_batch *batch, uint64_t refusals) {
+                      struct gs_import_batch *batch, uint64_t refusals, const char *key) {
     const struct gs_http_answer *answer = &connection->answer;
-    char key[KEY_SIZE];
-    if (sender->salt != NULL) {
-        make_key(sender, batch, refusals, key);
+    char own_key[KEY_SIZE];
+    if (key == NULL && sender->salt != NULL) {
+        make_key(sender, batch, refusals, own_key);
+        key = own_key;
     }
-    int error = post(sender, connection, batch, sender->salt != NULL ? key : NULL);
+    int error = post(sender, connection, batch, key);
     if (error != 0) {
         return error;
     }
-    if (is_unreadable(answer) && batch->count > 1) {
-        return send_halves(sender, connection, batch, refusals);
+    if (is_too_large(batch, answer) || (is_unreadable(answer) && batch->count - batch->skipped > 1)) {
+        return send_halves(sender, connection, batch, refusals, is_unreadable(answer) ? NULL : key);
     }
     if (is_unreadable(answer)) {
-        reject_row(sender, batch->lines[0], answer);
+        reject_row(sender, batch->lines[batch->skipped], answer);
         return 0;
     }
     bool known = gs_http_client_header(connection->client, "Idempotency-Replayed") != NULL;
@@ -220,7 +240,7 @@ static int send_batch(struct gs_import_sender *sender, struct gs_sender_connecti
 static void run_batch(void *context, struct gs_sender_connection *connection, void *job) {
     struct gs_import_sender *sender = context;
     struct gs_import_batch *batch = job;
-    if (!has_failed(sender, batch->shard) && send_batch(sender, connection, batch, 0) != 0) {
+    if (!has_failed(sender, batch->shard) && send_batch(sender, connection, batch, 0, NULL) != 0) {
         fail(sender, batch->shard, &connection->problem);
     }
     gs_buffer_close(&batch->body);

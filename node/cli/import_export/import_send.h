@@ -26,6 +26,7 @@ struct gs_import_batch {
     size_t ends[GS_IMPORT_BATCH_ROWS];    /* the end offset of each event in `body` */
     uint64_t lines[GS_IMPORT_BATCH_ROWS]; /* the line number of each row */
     uint32_t count;
+    uint32_t skipped; /* this many events at the start are placeholders, which the node rejects */
     struct gs_shard shard;
 };
 

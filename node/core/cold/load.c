@@ -406,7 +406,7 @@ bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, const 
         if (cell->aggregate != NULL) {
             size.warm++;
             size.warm_bytes += cell->warm->counted_bytes;
-        } else if (command->kind == GS_COMMAND_LIST && core->config.limits_work && is_page_full(core, &size)) {
+        } else if (command->kind == GS_COMMAND_LIST && is_page_full(core, &size)) {
             break; /* the list continues here after the loads so far, or else its page ends here */
         } else {
             size.cold++;

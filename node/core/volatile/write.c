@@ -179,7 +179,7 @@ static int stage_change(struct gs_core *core, struct staging *staging, const str
     target.write = staging->write;
     struct gs_stamp stamp = {.origin = gs_volatile_writer, .clock = gs_hlc_next(last, core->now_ms)};
     stamp.seq = stamp.clock;
-    stamp.searches = gs_write_is_limited(core, staging->write) ? &staging->searches : NULL;
+    stamp.searches = staging->write->internal ? NULL : &staging->searches;
     struct gs_delta delta;
     ret_change->version = target.version;
     result->already_applied = gs_write_is_applied(change, target.aggregate);

@@ -70,8 +70,6 @@ struct gs_write_target {
     uint64_t version;
     char etag[GS_ETAG_SIZE]; /* the current ETag, set if the precondition needs it; "": there is none */
 };
-/* True if the write's searches and checks are limited: for a player's own write, and with GS_LIMIT_WORK. */
-bool gs_write_is_limited(const struct gs_core *core, const struct gs_write *write);
 bool gs_write_wants_etag(const struct gs_write_change *change);
 /* Checks the precondition of one change and builds its delta, in the arena of `violations`. Appends the broken rules to
  * `violations`. Returns 0, or an error with details in `result`. */

@@ -168,8 +168,7 @@ int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct g
         struct gs_event event;
         error = rehearse_one(core, &scratch, &command->request.write.writes[i], arena, &event, result);
         error = error != 0 || result->already_applied ? error : gs_batch_writer_add(&writer, &event);
-        if (error == 0 && gs_check_total_steps(core) > steps_end &&
-            gs_write_is_limited(core, &command->request.write.writes[i])) {
+        if (error == 0 && gs_check_total_steps(core) > steps_end && !command->request.write.writes[i].internal) {
             error = gs_problem_set(&result->problem, GS_ETOOBIG, "",
                                    "the checks of the atomic batch have used more than %d steps: send fewer events, "
                                    "or omit atomic",

@@ -346,11 +346,6 @@ static bool retains_expiry(const struct gs_core *core, const struct gs_write *wr
            gs_expiry_needs_acks(core, change->aggregate_type);
 }
 
-/* Only an action's write has `check_steps_max`. An internal write carries what a region has already accepted. */
-bool gs_write_is_limited(const struct gs_core *core, const struct gs_write *write) {
-    return !write->internal && (core->config.limits_work || (write->limits != NULL && write->check_steps_max == 0));
-}
-
 int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *change,
                             const struct gs_write_target *target, struct gs_stamp *stamp,
                             struct gs_violations *violations, struct gs_delta *ret_delta,
@@ -632,7 +627,8 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
     };
     struct gs_write_trial *trial = scratch != NULL ? gs_scratch_trial(scratch) : NULL;
     struct gs_searches searches = {0};
-    if (gs_write_is_limited(core, write) && !gs_checks_are_rehearsed(core)) { /* a rehearsed write must not fail */
+    /* An internal write carries what a region has already accepted, and a rehearsed write must not fail. */
+    if (!write->internal && !gs_checks_are_rehearsed(core)) {
         stamp.searches = scratch != NULL ? gs_scratch_searches(scratch) : &searches;
     }
     stamp.overdraws = trial != NULL;

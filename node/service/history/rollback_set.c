@@ -275,7 +275,7 @@ static int keep_part(struct gs_rollback_set *set, struct gs_rollback_part *part,
     *states += part->plan.target != NULL ? gs_aggregate_bytes(part->plan.target) : 0;
     const size_t held = *states + set->memory.used + set->described.length;
     /* The memory of a single plan is already spent, and no smaller request could avoid it. */
-    if (set->count == 1 || !gs_cache_budget_is_strict() || gs_cache_budget_admits(held, set->described.length)) {
+    if (set->count == 1 || gs_cache_budget_admits(held, set->described.length)) {
         return 0;
     }
     return gs_problem_set(problem, GS_ETOOBIG, "/events",

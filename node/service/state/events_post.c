@@ -9,7 +9,6 @@
 #include "node/service/state/event_item.h"
 #include "node/service/state/event_replayed.h"
 #include "node/service/state/writing.h"
-#include "node/store/cache_budget.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -248,7 +247,7 @@ int gs_handle_post_events(struct gs_request *request, struct gs_response *respon
     if (error != 0) {
         return error;
     }
-    command->limits_loads = gs_cache_budget_is_strict();
+    command->limits_loads = true;
     return command->request.write.count > 0 ? gs_await_write(request, command, collect)
                                             : gs_step_then(request, collect);
 }

@@ -6,6 +6,7 @@
 #include "node/base/clock.h"
 #include "node/model/command.h"
 #include "node/model/render/render.h"
+#include "node/store/cache_budget.h"
 
 #include <globalstate/json_document.h>
 
@@ -80,6 +81,22 @@ static bool may_wait_for_index(struct gs_long_waits *waits, struct listing *list
 static int ask(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
 
 /* While the index is being built, the core is asked again, for a limited time. */
+/* A page that an index has selected does not end early, so it can have a thousand large states. */
+static int check_size(const struct gs_command *command, struct gs_problem *problem) {
+    const struct gs_list_result *page = &command->result.list;
+    const bool is_indexed = command->request.list.where_count > 0 || command->request.list.order.length > 0;
+    size_t bytes = 0;
+    for (uint32_t i = 0; is_indexed && i < page->view_count; i++) {
+        bytes += page->views[i]->json.length;
+    }
+    return page->view_count < 2 || gs_cache_budget_admits(0, bytes)
+               ? 0
+               : gs_problem_set(problem, GS_ETOOBIG, "limit",
+                                "the states have %zu MiB, which do not fit into the memory budget (GS_MEMORY_BYTES): "
+                                "lower the limit, or select fields",
+                                bytes >> 20);
+}
+
 static int respond(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct listing *listing = request->state;
     const struct gs_command *command = listing->command;
@@ -88,6 +105,7 @@ static int respond(struct gs_request *request, struct gs_response *response, str
         return gs_await_timer(request, INDEX_POLL_MS, ask);
     }
     int error = gs_command_fault(command, fault);
+    error = error != 0 ? error : check_size(command, &fault->problem);
     response->status = 200;
     if (error == 0 && command->request.list.count_only) {
         gs_json_object(&response->body, NULL);

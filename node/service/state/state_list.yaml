@@ -67,7 +67,7 @@
           application/json:
             schema: {$ref: "#/components/schemas/StateList"}
             x-counted: {type: object, additionalProperties: false, required: [count], properties: {count: {type: integer, minimum: 0}}}
-    x-problems: [not_indexed, index_not_ready]
+    x-problems: [not_indexed, index_not_ready, too_large]
   post:
     operationId: createState
     tags: [state]

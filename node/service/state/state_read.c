@@ -98,7 +98,7 @@ static int answer(struct gs_request *request, struct gs_response *response, stru
         gs_timings_count_read(request, key->aggregate_type, key->aggregate_id);
         bytes += command->result.read.views[i] != NULL ? command->result.read.views[i]->json.length : 0;
     }
-    if (command->request.read.count > 1 && command->limits_loads && !gs_cache_budget_admits(0, bytes)) {
+    if (command->request.read.count > 1 && !gs_cache_budget_admits(0, bytes)) {
         return gs_problem_set(
             &fault->problem, GS_ETOOBIG, "/aggregates",
             "the states have %zu MiB, which do not fit into the memory budget (GS_MEMORY_BYTES): read "
@@ -125,7 +125,7 @@ int gs_handle_read_states(struct gs_request *request, struct gs_response *respon
         return gs_request_shed(request, "this region has no room for more writes");
     }
     command->request.read.fields = request->fields;
-    command->limits_loads = gs_cache_budget_is_strict();
+    command->limits_loads = true;
     request->state = command;
     command->request.read.region = command->request.read.count == 0 ? gs_retry_region(request) : (struct gs_slice){0};
     return command->request.read.count > 0 || command->request.read.region.length > 0

@@ -1,9 +1,7 @@
-"""With GS_LIMIT_WORK=on, one request neither holds the core nor exceeds the memory budget. Without it, a server's
-request is served as released. The tests count bytes and loads, not time.
+"""One request neither holds the core nor exceeds the memory budget. The tests count bytes and loads, not time.
 
 usage: test_request_bounds.py GLOBALSTATE
 """
-import http.client
 import json
 import pathlib
 import sys
@@ -21,8 +19,7 @@ BUDGET = 64 << 20
 
 class RequestBounds(unittest.TestCase):
     def setUp(self) -> None:
-        cluster = Cluster(PROGRAM, regions=["eu-west"], GS_MEMORY_BYTES=str(BUDGET), GS_QUEUE_TARGET="0",
-                          GS_LIMIT_WORK="on")
+        cluster = Cluster(PROGRAM, regions=["eu-west"], GS_MEMORY_BYTES=str(BUDGET), GS_QUEUE_TARGET="0")
         self.node = self.enterContext(cluster)["eu-west"]
 
     def call(self, *request: Any, bearer: Any = None) -> Any:
@@ -41,6 +38,12 @@ class RequestBounds(unittest.TestCase):
         pathlib.Path(self.node.directory, "data", "notes", "warm.note").unlink(missing_ok=True)
         self.node.start()
 
+    def command(self, *arguments: str) -> str:
+        done = self.node.cluster.run(*arguments, "--url", f"http://127.0.0.1:{self.node.http_port}",
+                                     "--token-file", self.node.cluster.token_file)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return str(done.stdout)
+
     def check_peak(self) -> None:
         status = pathlib.Path(f"/proc/{self.node.process.pid}/status").read_text()
         if not SANITIZED:
@@ -54,16 +57,17 @@ class RequestBounds(unittest.TestCase):
         ids = []
         for number in range(32):
             self.write(f"warehouse/{number}", assign("/items", {f"k{key}": "v" * 40 for key in range(2000)}))
-            ids.append(self.write(f"warehouse/{number}", op("unset", "/items")))
+            emptied = {**event(f"warehouse/{number}", op("unset", "/items")), "eventType": "emptied"}
+            ids.append(self.call("POST", "/events", emptied).json["eventId"])
         self.restart()
         preview = self.call("POST", "/rollback?dryRun=true&consequences=false", {"events": ids}).json
         self.assertEqual((preview["canceled"], len(preview["aggregates"])), (32, 32))
         self.check_too_large(self.call("POST", "/rollback?consequences=false", {"events": ids}), "memory budget")
         self.check_peak()
         self.assertEqual(self.call("POST", "/rollback?consequences=false", {"events": ids[:1]}).json["canceled"], 1)
-        self.restart(GS_LIMIT_WORK="off")
-        unlimited = self.call("POST", "/rollback?consequences=false", {"events": ids[1:]})  # too large for one event
-        self.assertEqual((unlimited.status, "memory budget" in unlimited.json["detail"]), (422, False), unlimited)
+        self.command("rollback", "--since", "2020-01-01T00:00:00Z", "--event-type", "emptied", "--reason", "r",
+                     "--yes")
+        self.assertEqual([len(self.node.state(f"warehouse/{number}")["items"]) for number in range(32)], [2000] * 32)
 
     def test_a_read_that_repeats_a_large_aggregate(self) -> None:
         self.write("page/a", assign("/text", "x" * 500_000))
@@ -71,12 +75,15 @@ class RequestBounds(unittest.TestCase):
         self.check_too_large(self.call("POST", "/state/read", {"aggregates": [key] * 1000}), "memory budget")
         self.assertEqual(len(self.call("POST", "/state/read", {"aggregates": [key] * 10}).json["items"]), 10)
         self.check_peak()
-        self.restart(GS_LIMIT_WORK="off")
-        connection = http.client.HTTPConnection("127.0.0.1", self.node.http_port, timeout=120)  # for a large response
-        self.addCleanup(connection.close)
-        connection.request("POST", "/state/read", json.dumps({"aggregates": [key] * 140}),
-                           {"Authorization": "Bearer " + token(), "Content-Type": "application/json"})
-        self.assertGreater(len(connection.getresponse().read()), BUDGET)
+
+    def test_an_index_query_for_many_large_states(self) -> None:
+        schema = {"fields": {"/n": {"type": "counter", "index": True}}}
+        wait_for("the schema", lambda: self.call("PUT", "/schema/page", schema).status == 200)
+        for number in range(80):
+            self.write(f"page/{number}", assign("/text", "x" * 500_000), increment("/n"))
+        self.check_too_large(self.call("GET", "/state/page?order=/n&limit=1000"), "lower the limit")
+        self.assertEqual(len(self.call("GET", "/state/page?order=/n&limit=10").json["items"]), 10)
+        self.assertEqual(len(self.call("GET", "/state/page?order=/n&limit=1000&fields=/n").json["items"]), 80)
 
     def test_requests_for_many_evicted_states(self) -> None:
         names = [f"{number:03}" for number in range(300)]
@@ -97,14 +104,31 @@ class RequestBounds(unittest.TestCase):
         self.assertIn("memory budget", str(backtest.json))
         self.check_peak()
         self.assertEqual(self.call("POST", "/events", {"events": events[-50:] * 4}).status, 201)
-        self.restart(GS_LIMIT_WORK="off")
+        self.restart(GS_L1_BYTES=str(256 << 20), GS_MEMORY_BYTES=str(1 << 30))
         retried = ("POST", "/events", {"events": events}, {"Idempotency-Key": "k"})
         self.assertEqual(self.call(*retried).status, 201)
-        self.restart(GS_LIMIT_WORK="on")
-        self.assertEqual(self.call(*retried).headers.get("idempotency-replayed"), "true")
-        self.restart(GS_LIMIT_WORK="off")
         items = self.call("POST", "/state/read?fields=/n", {"aggregates": keys}).json["items"]
         self.assertEqual([item["state"]["n"] for item in items], [1] * 250 + [5] * 50)
+        self.restart(GS_L1_BYTES=str(8 << 20), GS_MEMORY_BYTES=str(BUDGET))
+        self.assertEqual(self.call(*retried).headers.get("idempotency-replayed"), "true")
+
+    def test_commands_divide_their_requests(self) -> None:
+        names = [f"{number:03}" for number in range(200)]
+        for name in names:
+            self.write("page/" + name, assign("/text", name * 70_000))
+        table = pathlib.Path(self.node.directory, "pages.csv")
+        table.write_text("id,title\n" + "".join(f"{name},imported\n" for name in names))
+        self.restart(GS_L1_BYTES=str(8 << 20))
+        events = [event("page/" + name, increment("/n")) for name in names]
+        self.check_too_large(self.call("POST", "/events", {"events": events}), "memory budget")
+        self.assertRegex(self.command("import", str(table), "--type", "page"), r"\b200 ")
+        exported = self.command("export-state", "--type", "page", "--format", "jsonl").splitlines()
+        self.assertEqual([json.loads(line)["title"] for line in exported], ["imported"] * len(names))
+        for name in (names[0], names[-1]):
+            self.write("page/" + name, assign("/title", "played"))
+        self.restart(GS_L1_BYTES=str(256 << 20), GS_MEMORY_BYTES=str(1 << 30))
+        self.command("import", str(table), "--type", "page")  # The whole batch would fit now.
+        self.assertEqual([self.node.state("page/" + name)["title"] for name in (names[0], names[-1])], ["played"] * 2)
 
     def test_searches_of_a_large_log(self) -> None:
         access = {"read": ["*"], "write": {"/n": {"who": ["*"], "ops": ["increment"]}}}
@@ -117,11 +141,8 @@ class RequestBounds(unittest.TestCase):
         self.check_too_large(self.call("POST", "/events", {"events": events, "atomic": True}), "searching")
         self.assertEqual(self.call("POST", "/events", {"events": events[:150], "atomic": True}).status, 201)
         self.assertEqual(self.call("POST", "/events", {"events": events}).status, 201)
-        self.restart(GS_LIMIT_WORK="off")
-        self.assertEqual(self.call(*write).status, 200)
-        self.assertEqual(self.call("POST", "/events", {"events": events, "atomic": True}).status, 201)
         self.check_too_large(self.call(*write, bearer=token("ada", "player")), "searching")
-        self.assertEqual(self.node.state("room/a")["n"], 751)
+        self.assertEqual(self.node.state("room/a")["n"], 450)
 
     def test_a_list_loads_only_what_fits(self) -> None:
         names = [f"{number:03}" for number in range(200)]
@@ -133,8 +154,6 @@ class RequestBounds(unittest.TestCase):
         while pages[-1]["next"] is not None:
             pages.append(self.call("GET", "/state/page?limit=1000&fields=/reads&cursor=" + pages[-1]["next"]).json)
         self.assertEqual([item["aggregateId"] for page in pages for item in page["items"]], names)
-        self.restart(GS_LIMIT_WORK="off")
-        self.assertEqual(len(self.call("GET", "/state/page?limit=1000&fields=/reads").json["items"]), len(names))
 
     def test_a_player_replaces_a_shared_map_repeatedly(self) -> None:
         access = {"read": ["*"], "write": {"/map": {"who": ["/members"], "ops": ["set"]}}}
@@ -153,8 +172,6 @@ class RequestBounds(unittest.TestCase):
         events = [event("costly/a", increment("/n"))] * 1000
         self.check_too_large(self.call("POST", "/events", {"events": events, "atomic": True}), "steps")
         self.assertEqual(self.call("GET", "/state/costly/a").status, 404)
-        self.restart(GS_LIMIT_WORK="off")
-        self.assertEqual(self.call("POST", "/events", {"events": events, "atomic": True}).status, 201)
 
 
 if __name__ == "__main__":
