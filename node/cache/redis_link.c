@@ -58,8 +58,7 @@ static void report_lost(struct gs_redis_link *link, const char *doing, const cha
     link->events.lost(link->events.context, reason);
 }
 
-/* Allocates a reply and its bytes in one block. Where the default functions of hiredis abort the process, these close
- * the connection. */
+/* Allocates a reply and its bytes in one block. */
 static void *make_reply(enum gs_redis_kind kind, const char *bytes, size_t length) {
     struct gs_redis_reply *reply = malloc(sizeof *reply + length);
     if (reply != NULL) {

@@ -31,6 +31,7 @@ globalstate_exe = executable(
     'action.c',
     'action_each.c',
     'aggregate_path.c',
+    'allocator.c',
     'backup.c',
     'ban.c',
     'bulk.c',

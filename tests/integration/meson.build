@@ -261,6 +261,7 @@ process_tests = [
 if get_option('b_sanitize') == 'none'
   process_tests += [
     ['allocations', files('budgets/test_allocations.py'), [count_allocations], 120],
+    ['out_of_memory', files('monitoring/test_out_of_memory.py'), [count_allocations], 300],
     ['backlog_memory', files('budgets/test_backlog_memory.py'), [], 240],
     ['background_work', files('budgets/test_background_work.py'), [], 240],
     ['procedure_memory', files('cache/test_procedure_memory.py'), [], 600],

@@ -1,21 +1,31 @@
-/* Preloaded by tests/integration/budgets/test_allocations.py: the number of blocks that the process has ever asked for
- * stands in the file that COUNT_ALLOCATIONS names, 8 bytes. The next 8 count its readings of a thread's CPU clock. */
+/* Preloaded to count and fail allocations. The file that COUNT_ALLOCATIONS names has four 64-bit words: the number of
+ * allocations, the number of readings of a thread's CPU clock, the number of the allocation that fails (or 0), and the
+ * size of the largest allocation. */
 #include <dlfcn.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
 
-static _Atomic uint64_t unread[2];
+static _Atomic uint64_t unread[4];
 static _Atomic uint64_t *_Atomic counter = unread;
 static uint8_t early[16384]; /* what dlsym asks for while it looks for calloc */
 static size_t early_used;
 
-static void count(void) {
-    atomic_fetch_add_explicit(atomic_load_explicit(&counter, memory_order_relaxed), 1, memory_order_relaxed);
+/* Returns false if the allocation must fail. */
+static bool count(size_t size) {
+    _Atomic uint64_t *words = atomic_load_explicit(&counter, memory_order_relaxed);
+    const bool fails = atomic_fetch_add_explicit(words, 1, memory_order_relaxed) + 1 == words[2];
+    if (size > words[3]) {
+        words[3] = size;
+    }
+    errno = fails ? ENOMEM : errno;
+    return !fails;
 }
 
 __attribute__((constructor)) static void begin(void) {
@@ -24,6 +34,7 @@ __attribute__((constructor)) static void begin(void) {
     if (file >= 0 && ftruncate(file, sizeof unread) == 0) {
         void *shared = mmap(NULL, sizeof unread, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
         if (shared != MAP_FAILED) {
+            ((_Atomic uint64_t *)shared)[2] = 0;
             atomic_store(&counter, (_Atomic uint64_t *)shared);
         }
     }
@@ -43,8 +54,7 @@ void *malloc(size_t size) {
     if (real == NULL) {
         *(void **)&real = dlsym(RTLD_NEXT, "malloc");
     }
-    count();
-    return real(size);
+    return count(size) ? real(size) : NULL;
 }
 
 void *calloc(size_t count_of, size_t size) {
@@ -60,8 +70,7 @@ void *calloc(size_t count_of, size_t size) {
         *(void **)&real = dlsym(RTLD_NEXT, "calloc");
         looking = 0;
     }
-    count();
-    return real(count_of, size);
+    return count(count_of * size) ? real(count_of, size) : NULL;
 }
 
 void *realloc(void *block, size_t size) {
@@ -69,8 +78,7 @@ void *realloc(void *block, size_t size) {
     if (real == NULL) {
         *(void **)&real = dlsym(RTLD_NEXT, "realloc");
     }
-    count();
-    return real(block, size);
+    return count(size) ? real(block, size) : NULL;
 }
 
 void free(void *block) {

@@ -41,7 +41,7 @@ fail_fsync = shared_library(
   dependencies: [cc.find_library('dl', required: false)],
 )
 
-# Preloaded by tests/integration/budgets/test_allocations.py: counts blocks of memory.
+# Preloaded by tests/integration/budgets/test_allocations.py and monitoring/test_out_of_memory.py.
 count_allocations = shared_library(
   'count_allocations',
   files('count_allocations.c'),

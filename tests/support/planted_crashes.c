@@ -48,6 +48,8 @@ __attribute__((noinline)) static void plant(struct gs_slice text, const char *pr
         no_function();
     } else if (has(text, prefix, "overflow")) {
         (void)overflow("");
+    } else if (has(text, prefix, "memory")) {
+        nowhere = malloc(PTRDIFF_MAX);
     } else if (has(text, prefix, "kill")) {
         (void)raise(SIGKILL);
     } else if (has(text, prefix, "hang")) {

@@ -44,7 +44,7 @@ JSON_IN_CORE = tuple(
 REALLOCS = (
     # Allocators.
     "crdt/base/memory.c", "node/base/local_memory.c", "node/core/actions/entries.c", "node/core/actions/view.c",
-    "node/insight/insight.c",
+    "node/insight/insight.c", "node/cli/allocator.c",
     # Blocks that are resized to an exact size, or that shrink.
     "gossip/vector.c", "node/core/timers/attempt.c", "node/service/live/commit_cache.c",
     # Blocks whose capacity may exceed the 32 bits of gs_array_grow.

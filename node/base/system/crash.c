@@ -11,6 +11,7 @@
 #include <setjmp.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
@@ -34,6 +35,7 @@ static char region[GS_WORK_NAME_MAX + 1];
 static char path[PATH_MAX];
 static atomic_int first_signal;
 static _Thread_local volatile sig_atomic_t is_reporting, is_unwinding;
+static _Thread_local volatile size_t failed_bytes;
 static sigjmp_buf unwinding;
 
 static void set_handler(int number, void (*handler)(int)) {
@@ -107,6 +109,7 @@ static void describe(int number, const siginfo_t *info) {
     (void)prctl(PR_GET_NAME, thread);
     report.thread = gettid() == getpid() ? "main" : thread;
     report.work = gs_work_current();
+    report.failed_bytes = failed_bytes;
 }
 
 static void on_fatal_signal(int number, siginfo_t *info, void *context) {
@@ -167,6 +170,19 @@ bool gs_crash_watch(const struct gs_crash_config *config, struct gs_timer_identi
         }
     }
     return has_timer;
+}
+
+/* dprintf and the queued `stderr` would allocate. */
+void gs_crash_out_of_memory(size_t size) {
+    failed_bytes = size;
+    if (report.version == NULL) {
+        char line[96];
+        const int length =
+            snprintf(line, sizeof line, "globalstate: ran out of memory when it allocated %zu bytes\n", size);
+        const ssize_t written = write(STDERR_FILENO, line, (size_t)length);
+        (void)written;
+    }
+    abort();
 }
 
 sigset_t gs_crash_blockable_signals(void) {

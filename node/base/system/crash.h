@@ -28,6 +28,9 @@ struct gs_crash_config {
  * gs_output_start. It logs and removes the report of the previous run, and returns true if a timer has crashed that. */
 bool gs_crash_watch(const struct gs_crash_config *config, struct gs_timer_identity *ret_timer);
 
+/* Aborts because an allocation of `size` > 0 bytes has failed. Before gs_crash_watch, one line replaces the report. */
+_Noreturn void gs_crash_out_of_memory(size_t size);
+
 /* Returns all other signals, which a thread may block. The kernel calls no handler for a blocked fault. */
 sigset_t gs_crash_blockable_signals(void);
 

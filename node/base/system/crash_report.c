@@ -77,6 +77,10 @@ static void put_time(const char *before) {
 static void put_summary(const struct gs_crash_report *report) {
     const struct gs_work *work = report->work;
     put_name("version ", report->version);
+    if (report->failed_bytes > 0) {
+        put_number(" ran out of memory when it allocated ", report->failed_bytes, 10, 1);
+        put(" bytes, and");
+    }
     put_name(" crashed with ", report->signal);
     put(report->is_sent ? " (sent by another process)" : "");
     put_name(" in the thread ", report->thread);

@@ -11,7 +11,8 @@ struct gs_crash_report {
     const char *version, *commit, *region;
     int shard; /* negative without shards */
     const char *signal;
-    bool is_sent; /* by another process */
+    bool is_sent;        /* by another process */
+    size_t failed_bytes; /* of the allocation whose failure caused the crash, or 0 */
     const char *thread;
     const struct gs_work *work;
     uintptr_t frames[GS_CRASH_FRAMES_MAX]; /* the innermost first */

@@ -1,6 +1,8 @@
 #define _DEFAULT_SOURCE /* MAP_ANONYMOUS */
 #include "node/base/system/mapped_memory.h"
 
+#include "node/base/system/crash.h"
+
 #include <stdalign.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -19,7 +21,7 @@ static void *resize(void *context, void *pointer, size_t size) {
     if (size > 0) {
         block = mmap(NULL, sizeof *block + size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
         if (block == MAP_FAILED) {
-            return NULL;
+            gs_crash_out_of_memory(size);
         }
         block->size = size;
     }

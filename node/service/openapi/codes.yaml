@@ -65,7 +65,7 @@ draining: [503, "Write to another region. This region is drained for a planned s
 clock_wrong: [503, "Write to another region until the operator has corrected this region's clock. Reads still work."]
 store_unavailable: [503, "Retry later. The region's database is unavailable or full. Aggregates in memory or in Redis can still be read."]
 store_outcome_unknown: [503, "The write may have been applied, or may still be. Retry later in this region with the same `Idempotency-Key`, so that it is applied only once."]
-out_of_memory: [503, "Retry later."]
+out_of_memory: [503, "Retry later. The request has reached an internal limit on memory. A node that gets no memory from its system stops instead of responding."]
 shutting_down: [503, "A write may have been committed, so retry it later in this region with the same `Idempotency-Key`. Reads can use another region."]
 standby: [503, "Retry through the region's proxy, or at its active process. This attempt was not applied."]
 not_yet_stored: [504, "The outcome is uncertain: this region has applied the write, but can lose it if it fails or is suspended. Retry in this region with the same `Idempotency-Key` and `Stored-In` to keep waiting. `storedIn` counts the regions that have it on disk, and `created` lists the ids that the node chose."]

@@ -44,10 +44,10 @@ class Allocations(unittest.TestCase):
 
             def count_clock(socket, requests):
                 with open(path, "rb", buffering=0) as file:
-                    before = struct.unpack("QQ", file.read())[1]
+                    before = struct.unpack("QQ", file.read(16))[1]
                     self.assertEqual({response["status"] for response in socket.pipeline(*requests)}, {200})
                     file.seek(0)
-                    return struct.unpack("QQ", file.read())[1] - before
+                    return struct.unpack("QQ", file.read(16))[1] - before
 
             client.call("PATCH", "/state/player/ada", WRITE)
             # Background work allocates now and then, so the test needs one series of reads between two such moments.

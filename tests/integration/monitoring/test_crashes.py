@@ -242,6 +242,11 @@ class Timers(OneRegion):
         define(node, "tick", FIXED)
         await_ticks(node, "secret-id")
 
+    @handles_faults
+    def test_a_timer_that_runs_out_of_memory_twice_is_disabled(self):
+        self.assertRegex(self.disable(fault="plant_memory")["message"],
+                         f"ran out of memory when it allocated {2 ** 63 - 1} bytes, .* in a timer of the action tick;")
+
     def test_a_disabled_timer_can_be_deleted_replaced_or_expire(self):
         node = self.node
         self.disable("ada")
