@@ -25,7 +25,7 @@ static uint64_t index_slice(struct gs_finding_log *finding) {
     }
     gs_history_use_feed(finding->pool, reader);
     uint64_t began_ms = gs_mono_ms();
-    int error = gs_finder_build(finding->finder, reader, &left);
+    int error = gs_finder_follow(finding->finder, reader, &left);
     gs_history_return_from_job(finding->pool, reader);
     return error != 0 || left == 0 ? POLL_MS : gs_mono_ms() - began_ms + 1;
 }

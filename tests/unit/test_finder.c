@@ -391,66 +391,39 @@ static void test_an_older_reader_keeps_the_index(void **state) {
     log_free(log);
 }
 
-/* Replaces the keys of subjects with the names of actors. */
-static void write_actors(sqlite3 *db, const struct log *log) {
-    struct gs_buffer sql = {0};
-    gs_buffer_text(&sql,
-                   "BEGIN; UPDATE names SET name = CAST('-' || number AS BLOB) WHERE substr(name, 1, 1) = x'73';");
-    for (uint32_t i = 0; i < NAMES; i++) {
-        gs_buffer_printf(&sql, "INSERT INTO names (name) VALUES (CAST('awho%u' AS BLOB));", (unsigned)i);
-    }
-    for (uint32_t i = 0; i < log->last * EVENTS; i++) {
-        gs_buffer_printf(
-            &sql, "INSERT OR IGNORE INTO sightings SELECT number, %u FROM names WHERE name = CAST('awho%u' AS BLOB);",
-            (unsigned)(1 + i / EVENTS), (unsigned)log->events[1 + i / EVENTS][i % EVENTS].actor);
-    }
-    gs_buffer_text(&sql, "COMMIT");
-    gs_buffer_byte(&sql, 0);
-    TEST_REQUIRE(sql.failed == 0 && sqlite3_exec(db, (const char *)sql.bytes, NULL, NULL, NULL) == SQLITE_OK);
-    gs_buffer_close(&sql);
-}
-
-/* Release 0.2 wrote one row for each name and record. Its index answers searches until the new one is complete, and is
- * never used for subjects. */
-static void test_index_of_release_0_2(void **state) {
+/* The earlier formats have no subjects. Here the index has no rows at all, but claims the whole log. */
+static void test_an_index_of_another_format_is_rebuilt(void **state) {
     (void)state;
     char directory[] = "/tmp/gs-finder-XXXXXX";
     char path[64];
-    sqlite3 *db = NULL;
+    char old_path[72];
     TEST_REQUIRE(mkdtemp(directory) != NULL);
     (void)snprintf(path, sizeof path, "%s/finder.db", directory);
+    (void)snprintf(old_path, sizeof old_path, "%s.old", path);
     struct log *log = log_new(10, 500);
+    const struct gs_finder_question all = {.to_ms = UINT64_MAX};
+    const struct gs_actor_id id = gs_actor_id(gs_slice_make("who0", 4));
     struct gs_finder *finder = open_finder(directory);
     follow(finder, log);
-    gs_finder_close(finder);
-    TEST_REQUIRE(sqlite3_open(path, &db) == SQLITE_OK);
-    assert_int_equal(
-        sqlite3_exec(db,
-                     "INSERT INTO sightings SELECT name, position, following FROM recent; DROP TABLE recent; "
-                     "WITH RECURSIVE bits (i) AS (VALUES (0) UNION ALL SELECT i + 1 FROM bits WHERE i < 62) "
-                     "INSERT INTO sightings SELECT name, position + 1 + i, 0 FROM sightings, bits WHERE "
-                     "following >> i & 1; ALTER TABLE sightings DROP COLUMN following; PRAGMA user_version = 2",
-                     NULL, NULL, NULL),
-        SQLITE_OK);
-    write_actors(db, log);
-    TEST_REQUIRE(sqlite3_close(db) == SQLITE_OK);
-    gs_finder_close(open_finder(directory));
-    finder = open_finder(directory);
-    ask_many(finder, log, 50);
-    while (log->last < 900) {
-        append(log);
+    for (int version = 2; version <= 4; version++) {
+        char sql[80];
+        sqlite3 *db = NULL;
+        uint64_t position = 0;
+        gs_finder_close(finder);
+        (void)snprintf(sql, sizeof sql, "DELETE FROM sightings; DELETE FROM recent; PRAGMA user_version = %d", version);
+        TEST_REQUIRE(sqlite3_open(path, &db) == SQLITE_OK && sqlite3_exec(db, sql, NULL, NULL, NULL) == SQLITE_OK);
+        TEST_REQUIRE(sqlite3_close(db) == SQLITE_OK && link(path, old_path) == 0);
+        finder = open_finder(directory);
+        assert_int_equal(access(old_path, F_OK), -1);
+        assert_int_equal(gs_finder_next(finder, &all, 1, false, &position), GS_EINDEXING);
+        assert_int_equal(gs_finder_next_of_subject(finder, &id, 1, true, &position), GS_ENOTFOUND);
+        follow(finder, log);
+        assert_int_equal(gs_finder_next_of_subject(finder, &id, 1, true, &position), 0);
+        ask_many(finder, log, 50);
     }
-    follow(finder, log);
-    ask_many(finder, log, 50);
-    const struct gs_actor_id id = gs_actor_id(gs_slice_make("who0", 4));
-    uint64_t number = 0;
-    assert_int_equal(gs_finder_next_of_subject(finder, &id, 1, true, &number), GS_ENOTFOUND);
-    assert_int_equal(gs_finder_build(finder, &log->base, &number), 0);
-    assert_int_equal(gs_finder_next_of_subject(finder, &id, 1, true, &number), 0);
-    ask_many(finder, log, 50);
     gs_finder_close(finder);
     log_free(log);
-    TEST_REQUIRE(unlink(path) == 0 && rmdir(directory) == 0); /* the old index is gone */
+    TEST_REQUIRE(unlink(path) == 0 && rmdir(directory) == 0);
 }
 
 /* The log is longer than a sweep, so a name has rows in `sightings` and in several generations of `recent`. Most of its
@@ -565,7 +538,7 @@ int main(void) {
         cmocka_unit_test(test_any_damaged_page_is_rebuilt),
         cmocka_unit_test(test_a_rewind_reads_only_the_new_records),
         cmocka_unit_test(test_an_older_reader_keeps_the_index),
-        cmocka_unit_test(test_index_of_release_0_2),
+        cmocka_unit_test(test_an_index_of_another_format_is_rebuilt),
         cmocka_unit_test(test_rows_move_out_of_recent),
         cmocka_unit_test(test_more_names_than_the_cache_holds),
         cmocka_unit_test(test_a_temporary_error_discards_nothing),

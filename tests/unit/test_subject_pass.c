@@ -135,7 +135,7 @@ static void append(struct fixture *fixture, uint32_t count) {
 static void build_index(struct fixture *fixture) {
     uint64_t left = 0;
     assert_int_equal(fixture->reader->methods->begin(fixture->reader), 0);
-    assert_int_equal(gs_finder_build(fixture->finder, fixture->reader, &left), 0);
+    assert_int_equal(gs_finder_follow(fixture->finder, fixture->reader, &left), 0);
     assert_int_equal(left, 0);
     fixture->reader->methods->end(fixture->reader);
 }

@@ -27,7 +27,7 @@ int gs_subject_search_begin(const struct gs_request *request, const struct gs_lo
     /* Responses give this name to the events of all erased subjects, so no index has it. */
     const bool is_indexed = !gs_slice_is(subject, GS_ERASED_ACTOR);
     struct gs_finder *finder = is_indexed ? gs_finding_finder(request->service->finding) : NULL;
-    const int error = finder != NULL ? gs_finder_build(finder, reader, &left) : GS_ENOTFOUND;
+    const int error = finder != NULL ? gs_finder_follow(finder, reader, &left) : GS_ENOTFOUND;
     *search = (struct gs_subject_search){.reader = is_indexed && (error != 0 || left > 0) ? reader : NULL,
                                          .finder = error == 0 ? finder : NULL,
                                          .id = gs_actor_id_from_name(subject),

@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 enum {
-    VERSION = 5, /* The index format. Every release rebuilds a format that is newer than its own. */
+    VERSION = 5,                         /* The index format. An index of another format is deleted and rebuilt. */
     NAME_BYTES = GS_ACTOR_BYTES_MAX + 1, /* with its kind; those of types are shorter */
     KNOWN_MAX = 65536,                   /* The size limit of the name cache. */
     SLICE_BYTES = 16 * 1024 * 1024,      /* The limit on record bytes per slice. */
@@ -48,10 +48,6 @@ static const char *const schema =
     /* Records whose subjects are unknown, because they were missing or have been replaced. */
     "CREATE TABLE IF NOT EXISTS doubted (position INTEGER PRIMARY KEY) STRICT";
 static const char *const set_version = "PRAGMA user_version = 5";
-
-/* A row of version 2 is a row without following records, so the upgrade does not touch the rows. */
-static const char *const upgrade_from_2 =
-    "BEGIN; ALTER TABLE sightings ADD COLUMN following INTEGER DEFAULT 0; PRAGMA user_version = 3; COMMIT";
 
 enum statement {
     BEGIN,
@@ -119,7 +115,6 @@ static const char *const texts[STATEMENT_COUNT] = {
 /* What a name is one of, as its first byte. */
 enum kind {
     SUBJECT = 's',
-    ACTOR = 'a', /* instead of SUBJECT in formats 2 to 4 */
     EVENT_TYPE = 'e',
     AGGREGATE_TYPE = 't',
     CHANGE = 'c' /* of anything: the name is empty */
@@ -149,9 +144,7 @@ struct gs_finder {
     int failure;                     /* SQLite's last error since the last slice began, or SQLITE_OK. */
     bool is_unusable;                /* The database is damaged or not open, and the next slice replaces it. */
     _Atomic uint64_t rebuilds_until; /* Searches fail until the index has reached this position again, or 0. */
-    bool is_old;                     /* The format is 2, 3 or 4. */
     bool lacks_doubted;              /* A write to `doubted` has failed. */
-    struct gs_finder *old;           /* The index that answers searches until this one has caught up, or NULL. Owned. */
 };
 
 static const gs_hash no_hash;
@@ -305,7 +298,7 @@ static int sight_events(struct gs_finder *finder, const struct gs_event *events,
     int error = 0;
     for (uint32_t i = 0; i < count && error == 0; i++) {
         struct gs_actor_id player;
-        error = sight_if_new(finder, finder->is_old ? ACTOR : SUBJECT, events[i].actor, &actor, position);
+        error = sight_if_new(finder, SUBJECT, events[i].actor, &actor, position);
         if (error == 0 && events[i].detached.length > 0 && gs_actor_find_player(events[i].detached, &player)) {
             error = sight_subject(finder, gs_subject_key(&player), position);
         }
@@ -337,7 +330,7 @@ static int note_record(struct gs_finder *finder, uint64_t position, struct gs_sl
             : GS_ECORRUPT;
     if (error == 0) {
         error = gs_batch_decode(&head, &arena, &events);
-        error = error == 0 && !finder->is_old ? gs_record_peek_detached(&record, events, head.count) : error;
+        error = error == 0 ? gs_record_peek_detached(&record, events, head.count) : error;
         error = error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
     }
     if (error == 0 && head.count > 0) {
@@ -586,33 +579,16 @@ static int follow_once(struct gs_finder *finder, struct gs_history_reader *reade
     return error;
 }
 
-static int follow(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left) {
-    const int error = follow_once(finder, reader, ret_left);
-    return error == GS_EIO && finder->is_unusable ? follow_once(finder, reader, ret_left) : error;
-}
-
 bool gs_finder_is_rebuilding(const struct gs_finder *finder) {
     return finder->rebuilds_until > 0;
 }
 
 int gs_finder_follow(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left) {
     pthread_mutex_lock(&finder->lock);
-    const int error = follow(finder->old != NULL ? finder->old : finder, reader, ret_left);
-    pthread_mutex_unlock(&finder->lock);
-    return error;
-}
-
-int gs_finder_build(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left) {
-    pthread_mutex_lock(&finder->lock);
-    int error = finder->old != NULL ? follow(finder->old, reader, ret_left) : 0;
-    error = error != GS_ESTORE ? follow(finder, reader, ret_left) : error; /* a search reports other errors of `old` */
+    int error = follow_once(finder, reader, ret_left);
+    error = error == GS_EIO && finder->is_unusable ? follow_once(finder, reader, ret_left) : error;
     gs_job_health_report(GS_JOB_ID_SEARCH_INDEX, finder->failure != SQLITE_OK ? error : 0,
                          sqlite3_errstr(finder->failure));
-    if (error == 0 && *ret_left == 0 && finder->old != NULL) {
-        remove_database(finder->old->path);
-        gs_finder_close(finder->old);
-        finder->old = NULL;
-    }
     pthread_mutex_unlock(&finder->lock);
     return error;
 }
@@ -634,10 +610,11 @@ static int delete_after(struct gs_finder *finder, long long after) {
     return result == SQLITE_OK ? 0 : fail(finder, result);
 }
 
-static void rewind_one(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t after) {
+void gs_finder_rewind(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t after) {
     struct gs_buffer record = {0};
     struct gs_batch_head head = {0};
     bool same = false;
+    pthread_mutex_lock(&finder->lock);
     int error = finder->position > after ? is_of_this_log(finder, reader, UINT64_MAX, &same) : 0;
     error = same ? read_record(reader, after, &record) : error;
     error = error == 0 && record.length > 0 ? read_head(gs_slice_make(record.bytes, record.length), &head) : error;
@@ -648,13 +625,6 @@ static void rewind_one(struct gs_finder *finder, struct gs_history_reader *reade
         finder->hash = head.hash;
         (void)end_slice(finder, after,
                         error != 0 ? error : delete_after(finder, (long long)after)); /* see the header */
-    }
-}
-
-void gs_finder_rewind(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t after) {
-    pthread_mutex_lock(&finder->lock);
-    for (struct gs_finder *index = finder; index != NULL; index = index->old) {
-        rewind_one(index, reader, after);
     }
     pthread_mutex_unlock(&finder->lock);
 }
@@ -687,17 +657,9 @@ static int add_subject(struct gs_finder *finder, struct gs_actor_id id, struct n
     return add_name(finder, SUBJECT, gs_slice_make(key.bytes, sizeof key.bytes), names);
 }
 
-static int add_actor(struct gs_finder *finder, struct gs_slice actor, struct names *names) {
-    if (!finder->is_old) {
-        return add_subject(finder, gs_actor_id_from_name(actor), names);
-    }
-    /* These formats have actors only under their `sub`, so a player id does not narrow the candidates. */
-    return gs_actor_names_player_id(actor) ? 0 : add_name(finder, ACTOR, actor, names);
-}
-
 /* A query without names selects events with changes, because an idle region's log is full of acknowledgments. */
 static int find_names(struct gs_finder *finder, const struct gs_finder_question *question, struct names *ret_names) {
-    int error = question->actor.length > 0 ? add_actor(finder, question->actor, ret_names) : 0;
+    int error = question->actor.length > 0 ? add_subject(finder, gs_actor_id_from_name(question->actor), ret_names) : 0;
     if (error == 0 && question->event_type.length > 0) {
         error = add_name(finder, EVENT_TYPE, question->event_type, ret_names);
     }
@@ -811,10 +773,10 @@ static int search(struct gs_finder *finder, const struct gs_finder_question *que
 int gs_finder_next(struct gs_finder *finder, const struct gs_finder_question *question, uint64_t position, bool back,
                    uint64_t *ret_position) {
     pthread_mutex_lock(&finder->lock);
-    struct gs_finder *index = finder->old != NULL ? finder->old : finder;
-    int error = index->is_unusable || index->rebuilds_until > 0 ? GS_EINDEXING
-                                                                : search(index, question, position, back, ret_position);
-    error = index->is_unusable ? GS_EINDEXING : error;
+    int error = finder->is_unusable || finder->rebuilds_until > 0
+                    ? GS_EINDEXING
+                    : search(finder, question, position, back, ret_position);
+    error = finder->is_unusable ? GS_EINDEXING : error;
     pthread_mutex_unlock(&finder->lock);
     return error;
 }
@@ -873,12 +835,7 @@ static int open_database(struct gs_finder *finder) {
                               "PRAGMA cell_size_check = ON; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL",
                               NULL, NULL, NULL);
     }
-    if (result == SQLITE_OK && read_pragma(finder->db, "PRAGMA user_version") == 2) {
-        result = sqlite3_exec(finder->db, upgrade_from_2, NULL, NULL, NULL);
-    }
-    const int version = result == SQLITE_OK ? read_pragma(finder->db, "PRAGMA user_version") : VERSION;
-    finder->is_old = version == 3 || version == 4; /* the schema adds the tables that they lack */
-    const bool is_known = version == VERSION || finder->is_old;
+    const bool is_known = result != SQLITE_OK || read_pragma(finder->db, "PRAGMA user_version") == VERSION;
     if (!is_known && read_pragma(finder->db, "PRAGMA schema_version") != 0) {
         return GS_EIO; /* of another version, or of something else */
     }
@@ -899,7 +856,7 @@ static void close_database(struct gs_finder *finder) {
     finder->db = NULL;
 }
 
-static void free_index(struct gs_finder *finder) {
+void gs_finder_close(struct gs_finder *finder) {
     if (finder == NULL) {
         return;
     }
@@ -908,13 +865,6 @@ static void free_index(struct gs_finder *finder) {
     pthread_mutex_destroy(&finder->lock);
     free(finder->path);
     free(finder);
-}
-
-void gs_finder_close(struct gs_finder *finder) {
-    if (finder != NULL) {
-        free_index(finder->old);
-        free_index(finder);
-    }
 }
 
 /* `path` is NULL for an index in memory. */
@@ -935,30 +885,16 @@ static int open_index(const char *path, struct gs_finder **ret_finder, struct gs
     if (error != 0) {
         (void)gs_problem_set(problem, error, NULL, "%s: %s", path != NULL ? path : "the search index",
                              finder->db != NULL ? sqlite3_errmsg(finder->db) : gs_error_message(error));
-        free_index(finder);
+        gs_finder_close(finder);
         return error;
     }
     *ret_finder = finder;
     return 0;
 }
 
-/* Closes an index of an earlier format, and moves its file to `old_path`. If that is impossible, it is deleted. */
-static void set_aside(struct gs_finder *finder, const char *old_path) {
-    const bool is_one_file =
-        sqlite3_wal_checkpoint_v2(finder->db, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL) == SQLITE_OK;
-    close_database(finder);
-    remove_database(old_path);
-    if (is_one_file) {
-        (void)rename(finder->path, old_path);
-    }
-    remove_database(finder->path);
-    free_index(finder);
-}
-
 int gs_finder_open(const char *directory, struct gs_finder **ret_finder, struct gs_problem *problem) {
     char path[PATH_MAX - 12];
     char old_path[PATH_MAX - 8];
-    struct gs_finder *finder = NULL;
     if (directory == NULL) {
         return open_index(NULL, ret_finder, problem);
     }
@@ -966,23 +902,8 @@ int gs_finder_open(const char *directory, struct gs_finder **ret_finder, struct 
     if (length < 0 || (size_t)length >= sizeof path) {
         return gs_problem_set(problem, GS_EINVAL, NULL, "the path of finder.db is too long");
     }
+    /* A stored data directory can have a second index, with the names of actors, which no erasure would remove. */
     (void)snprintf(old_path, sizeof old_path, "%s.old", path);
-    int error = open_index(path, &finder, problem);
-    if (finder != NULL && finder->is_old) {
-        set_aside(finder, old_path);
-        finder = NULL;
-        error = open_index(path, &finder, problem);
-    }
-    if (finder == NULL) {
-        return error;
-    }
-    if (finder->is_old) {
-        free_index(finder);
-        return gs_problem_set(problem, GS_EIO, NULL, "%s has an earlier format, and cannot be replaced", path);
-    }
-    if (access(old_path, F_OK) == 0) {
-        (void)open_index(old_path, &finder->old, &(struct gs_problem){0}); /* without it, searches wait for the build */
-    }
-    *ret_finder = finder;
-    return 0;
+    remove_database(old_path);
+    return open_index(path, ret_finder, problem);
 }

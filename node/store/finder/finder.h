@@ -20,22 +20,19 @@ enum {
     GS_FINDER_SLICE = 4096 /* The number of records indexed in one step. */
 };
 
-/* Opens `finder.db` in `directory`, or an in-memory index for NULL. An invalid database is recreated, at a later
- * time if the disk does not allow that now. The index of an earlier release lacks the subjects. It answers searches as
- * `finder.db.old` until gs_finder_build has replaced it.
+/* Opens `finder.db` in `directory`, or an in-memory index for NULL. A database that is invalid or has
+ * another format is recreated, at a later time if the disk does not allow that now.
  * Errors, which set `problem`: GS_EINVAL, GS_EIO, GS_ENOMEM. */
 int gs_finder_open(const char *directory, struct gs_finder **ret_finder, struct gs_problem *problem);
 /* Closes the event search index. `finder` may be NULL. */
 void gs_finder_close(struct gs_finder *finder);
 
-/* Adds up to GS_FINDER_SLICE more log records to the index that answers searches, and sets `*ret_left` to the number
- * remaining. It considers only records that are already in the history index, as seen by the reader's transaction. If
- * that transaction is older than the search index, a new one replaces it. Errors: GS_ESTORE (the reader is unusable),
- * GS_EIO (from the log or the search index), GS_ECORRUPT (a damaged record), GS_ENOMEM. */
+/* Adds up to GS_FINDER_SLICE more log records to the index, and sets `*ret_left` to the number remaining. It considers
+ * only records that are already in the history index, as seen by the reader's transaction. If that transaction is older
+ * than the search index, a new one replaces it. After a success, the index belongs to the reader's log.
+ * Errors: GS_ESTORE (the reader is unusable), GS_EIO (from the log or the search index), GS_ECORRUPT (a damaged
+ * record), GS_ENOMEM. */
 int gs_finder_follow(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left);
-/* Like gs_finder_follow, but also extends the index of subjects, to which the results refer. After a success, that
- * index belongs to the reader's log. */
-int gs_finder_build(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left);
 
 /* True from when the database is found unusable until a new one has caught up. The call never waits. */
 bool gs_finder_is_rebuilding(const struct gs_finder *finder);
@@ -58,7 +55,7 @@ int gs_finder_next(struct gs_finder *finder, const struct gs_finder_question *qu
  * indexed, GS_EIO. Unless it `waits`, the call fails with GS_EBUSY while another thread uses the index. */
 int gs_finder_next_of_subject(struct gs_finder *finder, const struct gs_actor_id *id, uint64_t position, bool waits,
                               uint64_t *ret_position);
-/* Returns the position and the batch hash of the last record in the index of subjects. The index belongs to a log that
+/* Returns the position and the batch hash of the last indexed record. The index belongs to a log that
  * has this record. Fails with GS_EBUSY while another thread uses the index. */
 int gs_finder_last(struct gs_finder *finder, uint64_t *ret_position, gs_hash *ret_hash);
 /* Removes the records after `after` from the index, before they are removed from the reader's log. If that fails, the

@@ -87,7 +87,6 @@ class SubjectIndex(unittest.TestCase):
         cluster.wait_converged()
         for node in cluster:
             self.compare(node)
-            wait_for("the end of the old index", lambda: not index_of(node).with_suffix(".db.old").exists())
             self.assertEqual([name for name in node.files_with(b"tester") + node.files_with(ADA.encode())
                               if "finder.db" in name], [])
         # An earlier release has replaced the index with its own, which claims the whole log and has no subjects.
