@@ -68,7 +68,7 @@ CREATE FUNCTION event_field(head bytea, n integer) RETURNS text LANGUAGE sql IMM
 SELECT split_part(encode(head, 'hex'), 'a', n)
 $$;
 
--- The JSON text of ops (1), data (2) or metadata (3). A whole row has the phrases of unpack_ops.
+-- The JSON text of ops (1), data (2) or metadata (3). A whole row has short phrases (compact/phrases.c).
 CREATE FUNCTION event_json(n integer, template text, id text, numbers bytea, texts text) RETURNS text
 LANGUAGE sql STABLE PARALLEL SAFE AS $$
 SELECT CASE WHEN numbers IS NULL THEN replace(replace(replace(replace(replace(replace(
@@ -125,12 +125,7 @@ CREATE INDEX event_store_by_position ON event_data USING brin ((event_field(head
     WITH (pages_per_range = 32, autosummarize = on);
 
 CREATE OR REPLACE FUNCTION event_table() RETURNS text LANGUAGE sql STABLE AS $$ SELECT 'event_data' $$;
-SELECT record_packing(false);
-DROP FUNCTION record_packing, event_dependents, add_event_key, event_key_steps;
-CREATE OR REPLACE FUNCTION pack_events(packed boolean) RETURNS void LANGUAGE plpgsql AS $$
-BEGIN
-    RAISE feature_not_supported USING MESSAGE = 'pack_events needs the plain layout, but this database is compact';
-END $$;
+DROP FUNCTION add_event_key, event_key_steps;
 
 -- Those of the labels that no row uses. Each scan runs backward, because retention leaves dead entries at the front.
 CREATE FUNCTION unused_event_labels(labels bigint[]) RETURNS bigint[] LANGUAGE plpgsql STABLE

@@ -199,11 +199,6 @@ uint64_t gs_pg_month_start(int month) {
     return (day - 719468) * 24 * 3600 * MS_PER_SECOND;
 }
 
-bool gs_pg_has_own_vector(const struct gs_pg_event *event) {
-    const struct gs_version_pair *pairs = event->vector->pairs;
-    return event->vector->count == 1 && pairs[0].origin == event->origin && pairs[0].seq == event->event->seq;
-}
-
 uint32_t gs_pg_vector_length(const struct gs_version_vector *vector) {
     uint32_t last = 0;
     for (uint32_t i = 0; i < vector->count; i++) {

@@ -1,20 +1,17 @@
-/* Writes the rows of events in the plain layout, packed or not (README.md). */
+/* Writes the rows of events in the plain layout (README.md). */
 #include "node/store/postgres/copy.h"
-#include "node/store/postgres/packed_ops.h"
 #include "node/store/postgres/project.h"
 
 #include <stdio.h>
 
 enum { EVENT_COLUMNS = 17 };
 
-/* An operator can call pack_events at any time, so each slice asks again. */
 static int begin(struct gs_pg_projector *projector) {
     const struct gs_pg_parameters none = {.count = 0};
     PGresult *result = NULL;
     int error = gs_pg_link_run(&projector->link, "layout", &none, &result);
     if (error == 0) {
         projector->has_view = gs_pg_number(result, 0, 0) != 0;
-        projector->packs = projector->has_view && gs_pg_number(result, 0, 1) != 0;
     }
     PQclear(result);
     return error;
@@ -34,7 +31,6 @@ static void put_vector(struct gs_buffer *out, const struct gs_version_vector *ve
 
 static int put(struct gs_pg_slice *slice, const struct gs_pg_event *event) {
     const struct gs_event_change *what = &event->event->changes[event->change];
-    const bool packs = slice->projector->packs;
     struct gs_buffer *rows = &slice->events;
     gs_pg_copy_row(rows, EVENT_COLUMNS);
     gs_pg_put_time(rows, gs_hlc_ms(event->entry.clock));
@@ -50,17 +46,11 @@ static int put(struct gs_pg_slice *slice, const struct gs_pg_event *event) {
     gs_pg_put_text(rows, event->event->event_type);
     gs_pg_put_text(rows, event->event->actor);
     gs_pg_put_int8(rows, event->entry.clock);
-    if (packs && gs_pg_has_own_vector(event)) {
-        gs_pg_put_null(rows);
-    } else {
-        put_vector(rows, event->vector);
-    }
+    put_vector(rows, event->vector);
     for (int i = 0; i < GS_PG_EVENT_PARTS; i++) {
-        struct gs_buffer *json = &slice->json[i];
+        const struct gs_buffer *json = &slice->json[i];
         if (json->length == 0) {
             gs_pg_put_null(rows);
-        } else if (packs && i == GS_PG_OPS) {
-            gs_pg_put_packed_ops(rows, json);
         } else {
             gs_pg_put_json(rows, gs_slice_make(json->bytes, json->length));
         }
@@ -85,7 +75,6 @@ static int add_month(struct gs_pg_projector *projector, int month) {
     return gs_pg_link_command(&projector->link, sql);
 }
 
-/* If the layout has changed since it was read, the name is that of a view, and the slice fails. */
 #define COPY_EVENTS(table)                                                                                         \
     "COPY " table " (at, position, event, change, origin, seq, aggregate, aggregate_type, aggregate_id, version, " \
     "event_type, actor, clock, vector, ops, data, metadata) FROM STDIN (FORMAT binary)"

@@ -36,7 +36,6 @@ struct gs_pg_projector {
     struct gs_pg_link link;
     bool known;
     bool has_view;           /* event_store is a view, and the table is event_rows (README.md) */
-    bool packs;              /* new rows are packed; only with `has_view` */
     uint64_t position;       /* the projection reaches so far */
     uint64_t next_aggregate; /* numbers to give out */
     uint64_t subjects_due;   /* the position at which subject_runs.c may have work */
@@ -118,8 +117,6 @@ static inline const struct gs_pg_event_format *gs_pg_event_format(const struct g
     return projector->link.is_compact ? &gs_pg_compact_events : &gs_pg_plain_events;
 }
 
-/* Whether the vector consists of the event itself. */
-bool gs_pg_has_own_vector(const struct gs_pg_event *event);
 /* The greatest origin number in a vector, and the seq of one origin, which is 0 if it is absent. */
 uint32_t gs_pg_vector_length(const struct gs_version_vector *vector);
 uint64_t gs_pg_vector_seq(const struct gs_version_vector *vector, uint32_t origin);

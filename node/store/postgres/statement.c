@@ -205,7 +205,7 @@ const struct gs_pg_statement gs_pg_plain_statements[] = {
      GS_PG_WRITER},
 
     {"projected", "SELECT position FROM projection", GS_PG_PROJECTOR},
-    {"layout", "SELECT (event_table() = 'event_rows')::int::bigint, events_are_packed()::int::bigint", GS_PG_PROJECTOR},
+    {"layout", "SELECT (event_table() = 'event_rows')::int::bigint", GS_PG_PROJECTOR},
     /* Of the given changes, those that their aggregate's oldest state includes. */
     {"counted_changes",
      "SELECT a.number, a.version, a.vector, c.origin, count(*), min(c.previous) FROM unnest($1::text[], $2::text[], "

@@ -628,18 +628,16 @@ static void check_conversion(struct pair *pair, const char *preparation) {
                              "FROM event_store e JOIN origins o ON o.number = e.origin)"));
     assert_string_equal(
         ask(pair, PLAIN, "SET ROLE pg_monitor; SELECT count(e) > 0 FROM event_store e WHERE ops <> '[]'"), "t");
-    assert_string_equal(ask(pair, PLAIN,
-                            "DO $$ BEGIN PERFORM pack_events(true); RAISE 'no error'; EXCEPTION WHEN "
-                            "feature_not_supported THEN NULL; END $$; SELECT events_are_packed()"),
-                        "f");
 }
 
+/* In a database from before release 0.5, event_store is the table. */
 static void test_a_table_of_events_converts(void **state) {
-    check_conversion(*state, "SELECT pack_events(false)");
+    check_conversion(*state, "DROP VIEW event_store; ALTER TABLE event_rows ALTER vector SET NOT NULL; ALTER TABLE "
+                             "event_rows RENAME TO event_store; CREATE VIEW event_rows AS SELECT * FROM event_store");
 }
 
-static void test_packed_events_convert(void **state) {
-    check_conversion(*state, "SELECT pack_events(true)");
+static void test_a_view_of_events_converts(void **state) {
+    check_conversion(*state, "SELECT 1");
 }
 
 int main(void) {
@@ -655,7 +653,7 @@ int main(void) {
                                         teardown),
         cmocka_unit_test_setup_teardown(test_an_erasure_finds_a_month_that_was_created_again, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_table_of_events_converts, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_packed_events_convert, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_view_of_events_converts, setup, teardown),
     };
     return cmocka_run_group_tests_name("compact events", tests, NULL, NULL);
 }

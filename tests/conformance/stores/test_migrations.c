@@ -224,6 +224,12 @@ static void test_postgres(void **state) {
     (void)state;
     fill(fixture);
     store_fixture_close(fixture);
+    /* An existing database differs from a new one only in which of these two relations is the table. */
+    test_sql(fixture->url,
+             "SET search_path = global_state; "
+             "DROP VIEW event_store; ALTER TABLE event_rows ALTER vector SET NOT NULL; ALTER TABLE event_rows RENAME "
+             "TO event_store; CREATE VIEW event_rows AS SELECT * FROM event_store",
+             answer, sizeof answer);
     test_sql(fixture->url, schema_sql, fresh, sizeof fresh);
     test_sql(fixture->url, "ALTER SCHEMA global_state RENAME TO filled", answer, sizeof answer);
     for (int version = 1; version <= (int)gs_postgresql_migration_count; version++) {
@@ -231,11 +237,6 @@ static void test_postgres(void **state) {
         store_fixture_open(fixture);
         check(fixture, version);
         store_fixture_close(fixture);
-        /* An existing database differs from a new one only until its operator calls pack_events(true). */
-        test_sql(fixture->url, "SELECT global_state.event_table()", migrated, sizeof migrated);
-        assert_string_equal(migrated, "event_store");
-        test_sql(fixture->url, "UPDATE global_state.projection SET position = 0; SELECT global_state.pack_events(true)",
-                 answer, sizeof answer);
         test_sql(fixture->url, schema_sql, migrated, sizeof migrated);
         assert_string_equal(migrated, fresh);
         gs_buffer_close(&fixture->log.records[--fixture->log.count].bytes);

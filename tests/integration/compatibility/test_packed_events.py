@@ -1,4 +1,4 @@
-"""PostgreSQL's event_store shows the same rows whether events are packed or plain, and only its owner changes that.
+"""The node writes plain rows of events to PostgreSQL, and still serves the rows that a release has packed.
 
 usage: test_packed_events.py GLOBALSTATE [CASE…]
 """
@@ -18,11 +18,8 @@ PROGRAM = sys.argv.pop(1)
 EU, US = "eu-west", "us-east"
 QUERIES = pathlib.Path(__file__).parents[3] / "sql/QUERIES.md"
 PURCHASE = [op("increment", "/gold", by=-5), op("increment", "/bag/i0117/count", by=1), op("increment", "/xp", by=10)]
-# Values that look like the phrases, their substitutes and escapes.
-TEXTS = ["".join(map(chr, range(32))), '{"op":"set","path":"', '","value":', "\\", '\\","by":', "\\u0000", "\\\x00",
-         "\\u0001", "é \U0001f600", ""]
-VALUES = [*TEXTS, {"op": "increment", "path": "\\", "by": 1e300}, {"a": '"', "value": None}, 2 ** 63 - 1, "x" * 9000]
-LAYOUT = "SELECT event_table(), events_are_packed()"
+FUNCTIONS = "SELECT proname FROM pg_proc WHERE pronamespace = 'global_state'::regnamespace AND proname ~ 'pack'"
+PACKED = "SELECT count(*) FROM event_rows WHERE (jsonb_typeof(ops) = 'string' OR vector IS NULL)"
 RELEASED_REBUILD = ("TRUNCATE event_store, event_versions, aggregates, origins", "UPDATE projection SET position = 0")
 
 
@@ -55,15 +52,6 @@ class Case(unittest.TestCase):
         self.assertEqual([json.loads(ops) for ops, in self.sql(f"SELECT ops FROM event_store {which}")], [PURCHASE])
         return self.sql(f"SELECT jsonb_typeof(ops) FROM event_rows {which}")[0][0]
 
-
-class NewDatabase(Case):
-    def setUp(self) -> None:
-        super().setUp()
-        self.cluster = self.enterContext(Cluster(PROGRAM, regions=(EU, US), start=False))
-        self.node = self.cluster[US]
-        self.node.extra["DATABASE_URL"] = self.server.create(US)
-        self.cluster.start()
-
     def rebuild(self) -> None:
         self.assertEqual(self.node.stop(), 0)
         self.sql("UPDATE projection SET position = 0")
@@ -81,7 +69,16 @@ class NewDatabase(Case):
                 self.sql("DROP SCHEMA global_state CASCADE")
         self.node.start()
 
-    def test_values_are_plain_until_the_owner_packs_them(self) -> None:
+
+class NewDatabase(Case):
+    def setUp(self) -> None:
+        super().setUp()
+        self.cluster = self.enterContext(Cluster(PROGRAM, regions=(EU, US), start=False))
+        self.node = self.cluster[US]
+        self.node.extra["DATABASE_URL"] = self.server.create(US)
+        self.cluster.start()
+
+    def test_values_are_plain(self) -> None:
         self.sql("CREATE INDEX by_ops ON event_rows USING gin (unpack_ops(ops))")
         self.assertEqual(self.buy("ada"), "array")
         self.sql("UPDATE event_rows SET ops = unpack_ops(ops)")
@@ -90,42 +87,7 @@ class NewDatabase(Case):
         self.assertEqual(self.buy("bob"), "array")
         stored = "SELECT * FROM event_rows WHERE aggregate_type = 'buyer' ORDER BY at"
         self.assertEqual(self.sql(stored), self.sql(stored.replace("event_rows", "event_store")))
-        self.assertEqual(self.sql(LAYOUT), [["event_rows", "f"]])
-
-        self.sql("SELECT pack_events(true)")
-        self.assertEqual(self.buy("cid"), "string")
-        self.rebuild()
-        self.restore()
-        self.assertEqual(self.buy("dot"), "string")
-        self.assertEqual(self.sql(LAYOUT), [["event_rows", "t"]])
-
-    def test_event_store_can_become_the_table(self) -> None:
-        self.buy("ada")
-        self.sql("SELECT pack_events(false); CREATE INDEX by_ops ON event_store USING gin (ops)")
-        self.assertEqual(self.buy("bob"), "array")
-        self.assertEqual(self.sql(LAYOUT), [["event_store", "f"]])
-
-    def test_both_layouts_show_the_same_rows(self) -> None:
-        self.sql("SELECT pack_events(true)")
-        for node in self.cluster:
-            for value in VALUES:
-                patch(node, "note/" + node.region, op("set", "/text", value=[value]), op("append", "/all", value=value))
-            patch(node, "note/shared", op("increment", '/"{\\\x01', by=1), op("unset", "/text"))
-        self.cluster.wait_converged()
-        self.assertEqual(self.buy("ada"), "string")
-        last = self.last_position()
-        packed = self.events(last)
-        vectors = self.sql("SELECT DISTINCT origin, vector IS NULL FROM event_rows WHERE aggregate_type = 'note'")
-        self.assertEqual((len(vectors), sum(absent == "t" for _, absent in vectors)), (3, 2))
-        size = "SELECT pg_column_size(e) FROM event_rows e WHERE aggregate_id = 'ada'"
-        packed_size = int(self.sql(size)[0][0])
-
-        self.sql("SELECT pack_events(false)")
-        self.assertEqual(self.events(last), packed)
-        self.assertLess(packed_size, 0.55 * int(self.sql(size)[0][0]))
-        self.assertEqual(self.buy("bob"), "array")
-        self.rebuild()  # these rows have never been packed
-        self.assertEqual(self.events(last), packed)
+        self.assertEqual(self.sql(FUNCTIONS), [["unpack_ops"]])
 
     def test_the_example_queries_use_their_indexes(self) -> None:
         self.buy("ada")
@@ -169,35 +131,14 @@ class UpgradedDatabase(Case):
         self.assertLess(self.node.call("POST", f"/state/diary/{name}/erase", {"reason": "test"}).status, 300)
         wait_for("the erasure", lambda: self.sql(query) == [["[]", ""]], 90)
 
-    def test_the_table_stays_until_its_owner_packs_it(self) -> None:
-        self.sql("CREATE ROLE analyst; CREATE ROLE support; GRANT USAGE ON SCHEMA global_state TO analyst, support; "
-                 "GRANT SELECT ON event_store TO analyst; GRANT SELECT (actor) ON event_store TO support; "
-                 "CREATE VIEW public.mine AS SELECT aggregate_id, ops FROM event_store; "
-                 "CREATE INDEX by_ops ON event_store USING gin (ops); CREATE INDEX by_id ON event_store (aggregate_id)")
+    def test_the_table_stays(self) -> None:
+        self.sql("CREATE VIEW public.mine AS SELECT aggregate_id, ops FROM event_store")
         last = int(self.sql("SELECT position FROM projection")[0][0])
         released = self.sql("SELECT * FROM event_store ORDER BY position, event, change")
-        files = "SELECT pg_relation_filenode(relid) FROM pg_partition_tree(to_regclass('{}')) WHERE isleaf ORDER BY 1"
-        stored = self.sql(files.format("event_store"))
         self.cluster.start()
         self.assertEqual(self.events(last), released)
         self.assertEqual(self.buy("first"), "array")
         self.assertEqual(self.sql("SELECT ops->2->>'by' FROM public.mine WHERE aggregate_id = 'first'"), [["10"]])
-        with self.assertRaisesRegex(RuntimeError, "index by_ops, .* view public.mine"):
-            self.sql("SELECT pack_events(true)")
-
-        self.sql("DROP VIEW public.mine; DROP INDEX by_ops; SELECT pack_events(true); "
-                 "CREATE INDEX by_ops ON event_rows USING gin (unpack_ops(ops))")
-        self.assertEqual(self.buy("second"), "string")
-        self.assertEqual(self.events(last), released)
-        self.assertEqual(self.sql(files.format("event_rows"))[:len(stored)], stored)
-        analyst = "SET ROLE analyst; SET enable_seqscan = off; "
-        contains = f"SELECT aggregate_id FROM event_store WHERE ops @> '{json.dumps(PURCHASE)}' ORDER BY at"
-        self.assertEqual(self.sql(analyst + contains), [["first"], ["second"]])
-        for where, index in (("ops @> '[1]'", "_unpack_ops_idx"), ("aggregate_id = 'ada'", "_aggregate_id_idx")):
-            self.assertIn(index, str(self.sql(f"{analyst} EXPLAIN SELECT * FROM event_store WHERE {where}")))
-        self.sql("SET ROLE support; SELECT actor FROM event_store")
-        with self.assertRaisesRegex(RuntimeError, "permission denied"):
-            self.sql("SET ROLE support; SELECT ops FROM event_store")
 
     def test_a_plain_table_is_erased_and_rebuilt_as_before(self) -> None:
         self.cluster.start()
@@ -213,18 +154,65 @@ class UpgradedDatabase(Case):
 
 
 class PackedByRelease(Case):
-    def check_upgrade(self, before: str, layout: list[str], stored: str) -> None:
+    """Release 0.5 packed all rows, and left packing switched on."""
+
+    def setUp(self) -> None:
+        super().setUp()
         self.cluster = self.enterContext(Released(PROGRAM, self.server, BY_VERSION["0.5.0"].commit, start=False))
         self.node = self.cluster[US]
-        self.sql(before)
+        self.last = int(self.sql("SELECT position FROM projection")[0][0])
+        self.released = self.sql("SELECT * FROM event_store ORDER BY position, event, change")
+
+    def count_packed(self, aggregate_type: str) -> int:
+        return int(self.sql(f"{PACKED} AND aggregate_type = '{aggregate_type}'")[0][0])
+
+    def test_old_rows_stay_packed_until_a_rebuild(self) -> None:
+        packed = self.sql(PACKED)
         self.cluster.start()
-        self.assertEqual((self.sql(LAYOUT), self.buy("ada")), ([layout], stored))
+        self.assertEqual((self.buy("ada"), self.sql(FUNCTIONS)), ("array", [["unpack_ops"]]))
+        self.restore()
+        self.assertEqual((self.buy("bob"), self.sql(PACKED)), ("array", packed))
+        self.assertEqual(self.events(self.last), self.released)
+        which = "FROM event_store WHERE aggregate_type = 'player' ORDER BY position, event, change"
+        expanded = self.sql("SELECT ops, vector " + which)
+        self.rebuild()
+        self.last_position()
+        self.assertEqual((self.sql("SELECT ops, vector " + which), self.sql(PACKED)), (expanded, [["0"]]))
 
-    def test_a_packed_database_stays_packed(self) -> None:
-        self.check_upgrade("SELECT", ["event_rows", "t"], "string")
+    def test_packed_rows_are_erased(self) -> None:
+        self.cluster.start()
+        self.cluster.wait_linked()
+        rows = "SELECT 1 FROM event_rows WHERE aggregate_type = 'profile' AND ops::text ~ 'ada@exam'"
+        self.assertNotEqual(self.sql(rows + " AND jsonb_typeof(ops) = 'string'"), [])
+        self.assertLess(self.node.call("POST", "/state/profile/ada/erase", {"reason": "test"}).status, 300)
+        wait_for("the erasure", lambda: not self.sql(rows), 90)
 
-    def test_an_unpacked_database_stays_plain(self) -> None:
-        self.check_upgrade("SELECT pack_events(false)", ["event_store", "f"], "array")
+    def test_retention_removes_packed_rows(self) -> None:
+        before = self.count_packed("ladder")
+        self.node.extra["GS_RETENTION"] = "ladder=1s"
+        self.cluster.start()
+
+        def has_removed_rows() -> bool:
+            patch(self.node, "tick/t", op("increment", "/n", by=1))  # retention follows a checkpoint
+            return self.count_packed("ladder") < before
+
+        wait_for(self.node.log, has_removed_rows, 90, every=0.3)
+
+    def test_packed_rows_convert(self) -> None:
+        query = "SELECT at, event_type, ops, data FROM event_store WHERE aggregate_type = 'player' ORDER BY at, change"
+        released = self.sql(query)
+        self.cluster.start()
+        self.assertEqual(self.node.stop(), 0)
+        done = self.cluster.run("compact", "--yes", **self.node.environment())
+        self.assertEqual(done.returncode, 0, done)
+        self.node.start()
+        self.last_position()
+        self.assertEqual((self.sql("SELECT layout()"), self.sql(query)), ([["compact"]], released))
+
+    def test_a_dependent_view_does_not_stop_the_migration(self) -> None:
+        self.sql("CREATE VIEW public.mine AS SELECT pack_events(true)::text")
+        self.cluster.start()
+        self.assertEqual((self.buy("ada"), sorted(self.sql(FUNCTIONS))), ("array", [["pack_events"], ["unpack_ops"]]))
 
 
 if __name__ == "__main__":

@@ -104,18 +104,19 @@ class Publication(unittest.TestCase):
         self.start_new(GS_STANDBY="on")
         self.check("ALL TABLES")
 
-    def test_event_store_as_the_table(self) -> None:
-        self.start_new()
-        self.sql("SELECT pack_events(false)")
-        self.check("TABLE event_store" + VIA_ROOT)
-
     def test_a_plain_database_of_a_release(self) -> None:
         self.load_release("0.4.0").start()
         self.check("TABLE event_store")
 
+    def test_a_plain_database_of_a_release_through_its_root(self) -> None:
+        self.load_release("0.4.0").start()
+        self.check("TABLE event_store" + VIA_ROOT)
+
     def test_a_packed_database_of_a_release(self) -> None:
         self.load_release("0.5.0").start()
         self.check("TABLE event_rows" + VIA_ROOT)
+        forms = "SELECT DISTINCT jsonb_typeof(ops) FROM event_rows ORDER BY 1"
+        self.assertEqual(self.sql(forms, "copy"), [["array"], ["string"]])
 
     def test_the_upgrade_notes_repair_a_subscriber_of_all_tables(self) -> None:
         cluster = self.load_release("0.6.0")

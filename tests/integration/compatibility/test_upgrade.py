@@ -92,6 +92,10 @@ class FromPrevious(unittest.TestCase):
         self.assertEqual(active.stop(), 0)
         standbys.write(standbys.wait_active(new), "three")
         self.assertEqual(new.state("a/b"), {"n": 3})
+        if active is old:
+            old.start(wait=False)
+            standbys.wait_unfit(old, "a newer program has migrated the schema")
+            standbys.write(new, "four")
         first.is_upgraded = True
         standbys.start_standby(first)
 

@@ -112,7 +112,7 @@ class Samples(Case):
             with self.subTest(layout):
                 self.start(layout)
                 if layout == "plain":
-                    self.sql("SELECT pack_events(true); CREATE INDEX by_mail ON event_rows ((data ->> 'mail')); "
+                    self.sql("CREATE INDEX by_mail ON event_rows ((data ->> 'mail')); "
                              "ALTER INDEX by_mail ALTER 1 SET STATISTICS 0")
                     self.assertEqual(self.sql("SELECT 1 FROM pg_inherits"), [])  # the node creates the month later
                 self.play()

@@ -10,7 +10,7 @@ table of statements, or else the beginning of its text. A name can have "plain "
 """
 # These do not grow with the history. Neither do the tables with a column `only_row`.
 BOUNDED = {"origins", "peers", "sync_metadata", "notes", "schema_migrations", "idempotency_files",
-           "layout", "event_table", "events_are_packed", "bytea", "missing_audit_indexes", "pass_on_ownership"}
+           "layout", "event_table", "bytea", "missing_audit_indexes", "pass_on_ownership"}
 
 # Adds the tables that tests/support/large_database.py leaves small. `last` is the log's end, and `sealed` a segment's.
 FILLING = r"""

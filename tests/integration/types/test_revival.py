@@ -291,7 +291,6 @@ class TwoRegions(unittest.TestCase):
 
     def test_a_reused_id_updates_the_renewing_region(self):
         name = "match/reused"
-        self.postgres.query("SELECT global_state.pack_events(true)", "eu")
         self.create_and_cut(name)
         hiding, renewing = self.listeners(self.eu, name), self.listeners(self.us, name)
         expire(self.eu, name)

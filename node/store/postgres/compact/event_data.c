@@ -1,7 +1,7 @@
 /* Writes the narrow rows of events, and the labels that they refer to (README.md). */
 #include "node/store/postgres/compact/event_template.h"
+#include "node/store/postgres/compact/phrases.h"
 #include "node/store/postgres/copy.h"
-#include "node/store/postgres/packed_ops.h"
 #include "node/store/postgres/project.h"
 
 #include <sodium.h>
@@ -181,13 +181,19 @@ static void write_decimal(struct gs_buffer *text, uint64_t number, uint8_t termi
     gs_buffer_append(text, digits + at, sizeof digits - at);
 }
 
+/* Whether the vector consists of the event itself. */
+static bool has_own_vector(const struct gs_pg_event *event) {
+    const struct gs_version_pair *pairs = event->vector->pairs;
+    return event->vector->count == 1 && pairs[0].origin == event->origin && pairs[0].seq == event->event->seq;
+}
+
 /* The view event_heads reads the fields in this order. */
 static void put_head(struct gs_buffer *row, struct gs_buffer *text, const struct gs_pg_event *event, uint64_t shape,
                      uint64_t actor) {
     const struct gs_history_entry *entry = &event->entry;
     const uint64_t fields[] = {shape,        actor,         event->aggregate, entry->version,    entry->position,
                                entry->event, event->change, event->origin,    event->event->seq, entry->clock & 0xffff};
-    const uint32_t origins = gs_pg_has_own_vector(event) ? 0 : gs_pg_vector_length(event->vector);
+    const uint32_t origins = has_own_vector(event) ? 0 : gs_pg_vector_length(event->vector);
     text->length = 0;
     for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
         write_decimal(text, fields[i], ',');

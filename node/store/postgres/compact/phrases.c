@@ -1,8 +1,4 @@
-#include "node/store/postgres/packed_ops.h"
-
-#include "node/store/postgres/copy.h"
-
-#include <globalstate/json.h>
+#include "node/store/postgres/compact/phrases.h"
 
 #include <string.h>
 
@@ -46,18 +42,4 @@ void gs_pg_pack_phrases(struct gs_buffer *json) {
         at += phrase != 0 ? strlen(phrases[phrase - 1]) : 1;
     }
     json->length = length;
-}
-
-void gs_pg_put_packed_ops(struct gs_buffer *out, struct gs_buffer *json) {
-    if (json->failed != 0) {
-        out->failed = json->failed;
-        return;
-    }
-    gs_pg_replace_nul_escapes(json);
-    gs_pg_pack_phrases(json);
-    struct gs_buffer string = {0};
-    gs_json_write_string(json->bytes, json->length, &string);
-    gs_pg_put_json(out, gs_slice_make(string.bytes, string.length));
-    out->failed = string.failed != 0 ? string.failed : out->failed;
-    gs_buffer_close(&string);
 }
