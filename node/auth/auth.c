@@ -13,17 +13,6 @@ static bool copy_text(struct gs_auth *auth, const char *text, const char **ret_c
     return text == NULL || *ret_copy != NULL;
 }
 
-/* An empty alias becomes NULL. False: out of memory. */
-static bool copy_alias(struct gs_auth *auth, struct gs_slice alias, const char **ret_copy) {
-    char *copy = alias.length > 0 ? gs_arena_alloc(&auth->arena, alias.length + 1) : NULL;
-    if (copy != NULL) {
-        memcpy(copy, alias.bytes, alias.length);
-        copy[alias.length] = '\0';
-    }
-    *ret_copy = copy;
-    return alias.length == 0 || copy != NULL;
-}
-
 static int add_key(struct gs_auth *auth, enum gs_jwt_algorithm algorithm, struct gs_slice bytes, struct gs_slice kid) {
     struct gs_jwt_key *key = &auth->policy.keys[auth->policy.key_count];
     const void *copy = gs_arena_copy(&auth->arena, bytes.bytes, bytes.length);
@@ -41,8 +30,6 @@ static int add_names(struct gs_auth *auth, const struct gs_auth_config *config) 
     struct gs_jwt_policy *policy = &auth->policy;
     bool copied = copy_text(auth, config->issuer, &policy->issuer) &&
                   copy_text(auth, config->audience, &policy->audience) &&
-                  copy_alias(auth, config->issuer_alias, &policy->issuer_alias) &&
-                  copy_alias(auth, config->audience_alias, &policy->audience_alias) &&
                   copy_text(auth, config->provider_issuer, &policy->provider.issuer) &&
                   copy_text(auth, config->provider_audience, &policy->provider.audience) &&
                   copy_text(auth, config->scope_prefix, &auth->scope_prefix);
@@ -77,8 +64,7 @@ static int check_config(const struct gs_auth_config *config, struct gs_problem *
 }
 
 int gs_auth_init(struct gs_auth *auth, const struct gs_auth_config *config, struct gs_problem *problem) {
-    *auth = (struct gs_auth){
-        .off = config->off, .is_development = config->is_development, .ignores_jwts = config->ignores_jwts};
+    *auth = (struct gs_auth){.off = config->off, .is_development = config->is_development};
     if (config->off) {
         return 0;
     }
@@ -301,7 +287,7 @@ static int read_unverified(const struct gs_auth *auth, struct gs_slice token, st
     if (token.length >= prefix && memcmp(token.bytes, GS_PLAYER_PREFIX, prefix) == 0) {
         sub = gs_slice_make(token.bytes + prefix, token.length - prefix);
         error = auth->is_development && sub.length > 0 && gs_utf8_valid(sub.bytes, sub.length) ? 0 : GS_ESIGNATURE;
-    } else if (auth->is_development && !auth->ignores_jwts) {
+    } else if (auth->is_development) {
         error = gs_jwt_read_unverified(token, &claims);
         const struct gs_slice all = gs_slice_make(claims.bytes, claims.length);
         sub = error == 0 && has_player_scopes(all) ? gs_map_text(all, "sub") : sub;

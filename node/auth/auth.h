@@ -78,21 +78,19 @@ struct gs_auth_config {
     struct gs_slice public_key;    /* Ed25519, 32 bytes; empty: none */
     const struct gs_jwt_key *keys; /* more, with their ids */
     uint32_t key_count;
-    struct gs_deny_list denied;                   /* tokens that are refused all the same */
-    const char *issuer;                           /* NULL: not checked */
-    const char *audience;                         /* NULL: not checked */
-    struct gs_slice issuer_alias, audience_alias; /* other accepted spellings; empty: none */
+    struct gs_deny_list denied; /* tokens that are refused all the same */
+    const char *issuer;         /* NULL: not checked */
+    const char *audience;       /* NULL: not checked */
     /* An identity provider. Its keys are set separately, in `policy.provider` of struct gs_auth. */
     const char *provider_issuer, *provider_audience; /* NULL: there is none */
     const char *scope_prefix;                        /* NULL: all of its tokens are player tokens */
     bool off;                                        /* GS_AUTH=off: everybody is "anonymous" with all scopes */
     bool is_development; /* with `off`: a player's token is that player, without any verification */
-    bool ignores_jwts;   /* with `is_development`: only a token player:NAME is a player's */
 };
 
 /* How this node tells who is who. Owned copies of the configuration. */
 struct gs_auth {
-    bool off, is_development, ignores_jwts;
+    bool off, is_development;
     struct gs_arena arena;
     struct gs_jwt_policy policy;
     const char *scope_prefix;

@@ -1,12 +1,13 @@
 #include "node/auth/deny_list.h"
 
 #include "node/auth/words.h"
+#include "node/base/stray.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 bool gs_jwt_id_valid(struct gs_slice id) {
-    bool valid = id.length >= 1 && id.length <= GS_JWT_ID_MAX;
+    bool valid = id.length >= 1 && id.length <= GS_JWT_ID_MAX && gs_stray_describe_id(id) == NULL;
     for (size_t i = 0; i < id.length && valid; i++) {
         valid = id.bytes[i] > ' ' && id.bytes[i] < 0x7f && id.bytes[i] != '#';
     }
@@ -31,6 +32,9 @@ static int read_time(const struct gs_words *line, int64_t *ret_s, struct gs_prob
 }
 
 static int read_line(const struct gs_words *line, struct gs_denied *ret_denied, struct gs_problem *problem) {
+    if (gs_words_check_id(line, "the token id", problem) != 0) {
+        return GS_EINVAL;
+    }
     if (line->count > 2) {
         return gs_words_refuse(line, "expected JTI [EXPIRES]", problem);
     }

@@ -333,18 +333,14 @@ static int check_claims(const struct gs_jwt_policy *policy, struct gs_slice clai
                         struct gs_jwt_outcome *outcome) {
     const char *issuer = outcome->is_of_provider ? policy->provider.issuer : policy->issuer;
     const char *audience = outcome->is_of_provider ? policy->provider.audience : policy->audience;
-    const char *issuer_alias = outcome->is_of_provider ? NULL : policy->issuer_alias;
-    const char *audience_alias = outcome->is_of_provider ? NULL : policy->audience_alias;
     outcome->flaw = check_times(claims, now_s);
     if (outcome->flaw != GS_FLAW_NONE) {
         return GS_ESIGNATURE;
     }
-    if (issuer != NULL && !value_is_text(gs_map_get(claims, "iss"), issuer, outcome->is_of_provider) &&
-        (issuer_alias == NULL || !value_is_text(gs_map_get(claims, "iss"), issuer_alias, false))) {
+    if (issuer != NULL && !value_is_text(gs_map_get(claims, "iss"), issuer, outcome->is_of_provider)) {
         return reject(outcome, GS_FLAW_ISS);
     }
-    if (audience != NULL && !has_audience(claims, audience, outcome->is_of_provider) &&
-        (audience_alias == NULL || !has_audience(claims, audience_alias, false))) {
+    if (audience != NULL && !has_audience(claims, audience, outcome->is_of_provider)) {
         return reject(outcome, GS_FLAW_AUD);
     }
     outcome->audience_ignored = audience == NULL && gs_claims_get(claims, "aud").bytes != NULL;

@@ -51,12 +51,11 @@ struct gs_jwt_provider {
 /* What a token must satisfy. */
 struct gs_jwt_policy {
     uint32_t key_count;
-    struct gs_jwt_key keys[GS_JWT_KEYS_MAX];   /* a token is good if one of them signed it; if it names a `kid`, one of
-                                                  that id or of none */
-    const char *issuer;                        /* `iss` must be this; NULL: any, or none */
-    const char *audience;                      /* `aud` must be or hold this; NULL: not looked at */
-    const char *issuer_alias, *audience_alias; /* other accepted spellings; may be NULL */
-    struct gs_jwt_provider provider;           /* for tokens that none of `keys` has signed */
+    struct gs_jwt_key keys[GS_JWT_KEYS_MAX]; /* a token is good if one of them signed it; if it names a `kid`, one of
+                                                that id or of none */
+    const char *issuer;                      /* `iss` must be this; NULL: any, or none */
+    const char *audience;                    /* `aud` must be or hold this; NULL: not looked at */
+    struct gs_jwt_provider provider;         /* for tokens that none of `keys` has signed */
 };
 
 struct gs_jwt_outcome {

@@ -33,6 +33,9 @@ static int decode_key(const struct gs_words *line, struct gs_arena *arena, struc
 static int read_line(const struct gs_words *line, struct gs_arena *arena, struct gs_jwt_key *keys, uint32_t count,
                      struct gs_problem *problem) {
     struct gs_jwt_key *key = &keys[count];
+    if (gs_words_check_id(line, "the key id", problem) != 0) {
+        return GS_EINVAL;
+    }
     if (line->count != 3) {
         return gs_words_refuse(line, "expected KID ALGORITHM KEY", problem);
     }

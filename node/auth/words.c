@@ -1,5 +1,7 @@
 #include "node/auth/words.h"
 
+#include "node/base/stray.h"
+
 #include <string.h>
 
 static bool is_blank(uint8_t c) {
@@ -37,4 +39,11 @@ bool gs_word_is(struct gs_slice word, const char *text) {
 
 int gs_words_refuse(const struct gs_words *words, const char *what, struct gs_problem *problem) {
     return gs_problem_set(problem, GS_EINVAL, NULL, "line %u: %s", (unsigned)words->line, what);
+}
+
+int gs_words_check_id(const struct gs_words *words, const char *what, struct gs_problem *problem) {
+    const char *stray = gs_stray_describe_id(words->words[0]);
+    return stray == NULL
+               ? 0
+               : gs_problem_set(problem, GS_EINVAL, NULL, "line %u: %s %s", (unsigned)words->line, what, stray);
 }

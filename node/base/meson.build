@@ -2,7 +2,7 @@
 zlib = dependency('zlib') # CRC-32
 base_lib = static_library(
   'gs_base',
-  files('evict.c', 'id_subjects.c', 'items.c', 'local_memory.c', 'order.c', 'player_id.c', 'recycler.c', 'rng.c', 'shard.c', 'table.c', 'work.c'),
+  files('evict.c', 'id_subjects.c', 'items.c', 'local_memory.c', 'order.c', 'player_id.c', 'recycler.c', 'rng.c', 'shard.c', 'stray.c', 'table.c', 'work.c'),
   include_directories: [public_include, root_include],
   dependencies: [crdt, sodium, zlib],
 )

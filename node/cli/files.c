@@ -1,12 +1,10 @@
 #include "node/cli/files.h"
 
-#include "node/auth/jwt.h"
-#include "node/runtime/config/stray.h"
+#include "node/base/stray.h"
 
 #include <globalstate/codec.h>
 #include <globalstate/text.h>
 
-#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -53,19 +51,14 @@ static void shorten(struct gs_buffer *text, size_t length) {
 }
 
 /* Removes byte-order marks, which concatenated files have on any line, and replaces a CR that ends a line by itself
- * with LF. In a file that has LF, a CR before a blank only separates words: a script has appended to a line with CRLF.
- */
+ * with LF. */
 static void normalize(struct gs_buffer *text) {
-    const bool has_lf = text->length > 0 && memchr(text->bytes, '\n', text->length) != NULL;
-    bool is_comment = false;
     size_t length = 0;
     for (struct gs_slice rest = gs_text_skip_mark(contents(text)); rest.length > 0;) {
         const uint8_t byte = rest.bytes[0];
         const uint8_t next = rest.length > 1 ? rest.bytes[1] : 0;
-        const bool separates_words = has_lf && !is_comment && (next == ' ' || next == '\t');
-        const bool ends_line = byte == '\n' || (byte == '\r' && next != '\n' && !separates_words);
+        const bool ends_line = byte == '\n' || (byte == '\r' && next != '\n');
         text->bytes[length++] = ends_line ? '\n' : byte;
-        is_comment = !ends_line && (is_comment || byte == '#');
         rest = gs_slice_make(rest.bytes + 1, rest.length - 1);
         rest = ends_line ? gs_text_skip_mark(rest) : rest;
     }
@@ -128,28 +121,16 @@ int gs_file_read_json(const char *path, size_t max, int depth_max, struct gs_buf
     return error;
 }
 
-static void trim(struct gs_buffer *text) {
-    size_t from = 0;
-    size_t to = text->length;
-    while (from < to && isspace(text->bytes[to - 1])) {
-        to--;
+static void skip_line_end(struct gs_buffer *text) {
+    const struct gs_slice kept = gs_stray_skip(contents(text));
+    if (kept.length > 0) {
+        memmove(text->bytes, kept.bytes, kept.length);
     }
-    while (from < to && isspace(text->bytes[from])) {
-        from++;
-    }
-    if (from > 0) {
-        memmove(text->bytes, text->bytes + from, to - from);
-    }
-    shorten(text, to - from);
+    shorten(text, kept.length);
 }
 
-/* Replaces the trailing line breaks with a NUL. */
-static int end_line(struct gs_buffer *text) {
-    while (text->length > 0 && (text->bytes[text->length - 1] == '\n' || text->bytes[text->length - 1] == '\r')) {
-        text->length--;
-    }
-    gs_buffer_byte(text, '\0');
-    return text->failed;
+static int refuse_stray(const char *stray, const char *path, struct gs_problem *problem) {
+    return stray == NULL ? 0 : gs_problem_set(problem, GS_EINVAL, path, "%s %s", path, stray);
 }
 
 int gs_file_read_line(const char *path, struct gs_buffer *ret_text, struct gs_problem *problem) {
@@ -158,39 +139,25 @@ int gs_file_read_line(const char *path, struct gs_buffer *ret_text, struct gs_pr
         error = gs_problem_set(problem, GS_EUTF8, path, "cannot read %s", path);
         gs_text_explain(contents(ret_text), problem);
     }
-    trim(ret_text);
-    return error != 0 ? error : end_line(ret_text);
+    skip_line_end(ret_text);
+    error = error != 0 ? error : refuse_stray(gs_stray_describe(contents(ret_text)), path, problem);
+    gs_buffer_byte(ret_text, '\0');
+    return error != 0 ? error : ret_text->failed;
 }
 
-/* Random bytes may begin like UTF-16 by chance, but a third of them is never zero. */
-static bool has_many_zeros(struct gs_slice bytes) {
-    size_t zeros = 0;
-    for (size_t i = 0; i < bytes.length; i++) {
-        zeros += bytes.bytes[i] == 0 ? 1 : 0;
+int gs_file_read_secret(const char *path, struct gs_buffer *ret_secret, struct gs_problem *problem) {
+    int error = read_bytes(path, LINE_FILE_MAX, ret_secret, problem);
+    /* Random bytes may begin like UTF-16 by chance, so a zero byte must confirm that. */
+    if (error == 0 && ret_secret->length > 0 && memchr(ret_secret->bytes, 0, ret_secret->length) != NULL) {
+        error = gs_text_refuse_wide(contents(ret_secret), path, problem);
     }
-    return 3 * zeros >= bytes.length;
+    skip_line_end(ret_secret);
+    return error != 0 ? error : refuse_stray(gs_stray_describe_secret(contents(ret_secret)), path, problem);
 }
 
-int gs_file_read_secret(const char *path, struct gs_secret_file *ret_file, struct gs_problem *problem) {
-    int error = read_bytes(path, LINE_FILE_MAX, &ret_file->bytes, problem);
-    error = error != 0 ? error : end_line(&ret_file->bytes);
-    if (error != 0) {
-        return error;
-    }
-    struct gs_slice whole = gs_slice_make(ret_file->bytes.bytes, ret_file->bytes.length - 1);
-    struct gs_slice unmarked = gs_text_skip_mark(whole);
-    ret_file->secret = unmarked.length >= GS_JWT_SECRET_MIN ? unmarked : whole;
-    ret_file->with_mark = ret_file->secret.length < whole.length ? whole : (struct gs_slice){0};
-    ret_file->wide_encoding = has_many_zeros(whole) ? gs_text_wide_encoding(whole) : NULL;
-    return 0;
-}
-
-void gs_secret_file_close(struct gs_secret_file *file) {
-    if (file->bytes.bytes != NULL) {
-        sodium_memzero(file->bytes.bytes, file->bytes.length);
-    }
-    gs_buffer_close(&file->bytes);
-    *file = (struct gs_secret_file){0};
+void gs_secret_close(struct gs_buffer *secret) {
+    shorten(secret, 0);
+    gs_buffer_close(secret);
 }
 
 int gs_file_write_secret(const char *path, const void *bytes, size_t length, struct gs_problem *problem) {
@@ -234,9 +201,9 @@ int gs_key_file_create(const char *path, struct gs_key_pair *ret_pair, struct gs
     return gs_key_file_write(path, ret_pair, problem);
 }
 
-/* Gives a variable's value the form of a file. Many platforms allow no line breaks in a value, or keep its quotes. */
+/* Gives a variable's value the form of a file. Many platforms allow no line breaks in a value. */
 static int read_value(const char *value, struct gs_buffer *ret_text, struct gs_problem *problem) {
-    const struct gs_slice text = gs_stray_strip(gs_slice_make(value, strlen(value)));
+    const struct gs_slice text = gs_slice_make(value, strlen(value));
     const bool is_one_line = strcspn((const char *)text.bytes, "\r\n") >= text.length;
     for (size_t i = 0; i < text.length; i++) {
         const bool is_escape = text.bytes[i] == '\\' && i + 1 < text.length && text.bytes[i + 1] == 'n';
@@ -273,19 +240,15 @@ static void hide_key(const char *path, int error, struct gs_problem *problem) {
 int gs_key_read(const char *text, const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem) {
     struct gs_buffer line = {0};
     const char *source = text != NULL ? "GS_KEY" : path;
-    int error = text != NULL ? read_value(text, &line, problem) : gs_file_read_line(path, &line, problem);
-    if (text != NULL) {
-        trim(&line);
-        error = error != 0 ? error : end_line(&line);
-    } else if (error != 0) {
+    int error = text != NULL ? 0 : gs_file_read_line(path, &line, problem);
+    const char *key = text != NULL ? text : (const char *)line.bytes;
+    if (error != 0) {
         hide_key(path, error, problem);
-    }
-    if (error == 0 && !parse_key((const char *)line.bytes, line.length - 1, ret_pair)) {
+    } else if (!parse_key(key, strlen(key), ret_pair)) {
         error = gs_problem_set(problem, GS_EINVAL, source, "%s does not contain a key created by `globalstate keygen`",
                                source);
     }
-    shorten(&line, 0);
-    gs_buffer_close(&line);
+    gs_secret_close(&line);
     return error;
 }
 

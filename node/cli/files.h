@@ -14,23 +14,14 @@ int gs_file_read(const char *path, size_t max, struct gs_buffer *ret_text, struc
 /* The same, parsed as JSON. A syntax error names its line and column. */
 int gs_file_read_json(const char *path, size_t max, int depth_max, struct gs_buffer *ret_value,
                       struct gs_problem *problem);
-/* The same as a NUL-terminated line without surrounding white space. The line must be valid UTF-8. */
+/* The same as one NUL-terminated line of valid UTF-8. GS_EINVAL for a stray character (node/base/stray.h). */
 int gs_file_read_line(const char *path, struct gs_buffer *ret_text, struct gs_problem *problem);
 
-/* An HS256 secret, which may be text or arbitrary bytes. Zero-initialise. The slices point into `bytes`. */
-struct gs_secret_file {
-    struct gs_buffer bytes;    /* owned */
-    struct gs_slice secret;    /* without trailing line breaks, and without a UTF-8 byte-order mark if enough is left */
-    struct gs_slice with_mark; /* empty, or the secret with its mark: versions up to 0.2 sign with this */
-    const char *wide_encoding; /* NULL, or the encoding of a file that looks like UTF-16 or UTF-32 text */
-};
-/* A warning for such a file. Its arguments are the path and `wide_encoding`. */
-#define GS_SECRET_WIDE_WARNING                                                                                      \
-    "%s looks like %s text, but its raw bytes are used as the secret; save it as UTF-8 if other issuers sign with " \
-    "the text"
-/* GS_EIO, GS_ETOOBIG or GS_ENOMEM. Close the file in any case: that overwrites the secret. */
-int gs_file_read_secret(const char *path, struct gs_secret_file *ret_file, struct gs_problem *problem);
-void gs_secret_file_close(struct gs_secret_file *file);
+/* Reads an HS256 secret, which may be UTF-8 text or arbitrary bytes, into an empty buffer. It has the errors of
+ * gs_file_read_line. */
+int gs_file_read_secret(const char *path, struct gs_buffer *ret_secret, struct gs_problem *problem);
+/* Overwrites and closes a buffer. */
+void gs_secret_close(struct gs_buffer *secret);
 
 /* Makes a file that only its owner may read. GS_EBUSY if it exists: a secret is never overwritten. */
 int gs_file_write_secret(const char *path, const void *bytes, size_t length, struct gs_problem *problem);

@@ -113,8 +113,8 @@ int main(int argc, char **argv) {
         gs_print_to(stderr, "globalstate: libsodium could not be initialized\n");
         return 1;
     }
-    gs_key_variable_take();
     gs_serve_config_trim(argc, argv);
+    gs_key_variable_take();
     if (argc < 2) {
         print_help(stderr);
         return 2;

@@ -75,7 +75,8 @@ struct service {
     struct gs_lineage lineage; /* that of GS_SPLIT until the store is open */
     struct gs_key_pair keys;
     struct gs_trust trust;
-    struct gs_own_key own_key; /* only for a single region */
+    struct gs_token_keys token_keys; /* until the service has copied them */
+    struct gs_own_key own_key;       /* only for a single region */
     uv_loop_t loop;
     uv_signal_t signals[3];
     uv_timer_t beat; /* to the service manager */
@@ -200,6 +201,7 @@ static int read_keys(struct service *service, struct gs_problem *problem) {
     return error != 0 ? error : gs_trust_read(config->trust_text, config->trust_file, &service->trust, problem);
 }
 
+/* Changes nothing on disk, so a mistake leaves the store as it was. */
 static int read_files(struct service *service, struct gs_problem *problem) {
     int error = read_keys(service, problem);
     if (error == 0 && service->config.key_file != NULL) {
@@ -207,8 +209,7 @@ static int read_files(struct service *service, struct gs_problem *problem) {
     }
     error = error == 0 ? gs_start_check_identity(&service->config, &service->keys.public_key, &service->trust, problem)
                        : error;
-    error = error == 0 ? make_data_dir(service->config.data_dir, problem) : error;
-    return error == 0 ? read_local_timeline(service, problem) : error;
+    return error == 0 ? gs_token_keys_read(&service->config, &service->token_keys, problem) : error;
 }
 
 /* The audit log is the last writer to the database. Closing the lease lets a successor begin. */
@@ -581,8 +582,6 @@ static void start_finding(struct service *service) {
 
 static int start_http(struct service *service, struct gs_problem *problem) {
     const struct gs_serve_config *config = &service->config;
-    struct gs_token_keys keys;
-    int error = gs_token_keys_read(config, &keys, problem);
     struct gs_http_config http = {.listen = config->server_addr,
                                   .port_may_vary = config->port_may_vary,
                                   .threads = config->http_threads,
@@ -595,12 +594,10 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         .subject_rate = config->rate_subject,
         .player_rate = config->rate_player,
         .player_budgets = config->player_budgets,
-        .reports_lost_tokens = config->reports_lost_tokens,
-        .replaces_any_socket = !config->probes_sockets,
         .trusted_proxies = config->trusted_proxies,
         .cors_origins = config->cors_origins,
         .log = (enum gs_access_log_level)config->http_log,
-        .auth = keys.auth,
+        .auth = service->token_keys.auth,
         .provider = {.url = config->jwks.url,
                      .file = config->jwks.file,
                      .ca_file = config->jwks.ca_file,
@@ -610,7 +607,7 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         .priority = &service->request_priority,
         .region = config->region,
         .shard = config->shard,
-        .has_streams = strcmp(config->stream_addr, "off") != 0,
+        .has_streams = config->has_streams,
         .version = GS_VERSION,
         .commit = gs_commit,
         .gateway = gs_node_gateway(service->node),
@@ -623,11 +620,9 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         .data_directory = config->data_dir,
         .setup = gs_setup_report(&service->config),
     };
-    if (error == 0) {
-        error = gs_audit_open(config->database_url, config->data_dir, config->audit_days * DAY_MS, &service->audit,
-                              problem);
-        api.audit = service->audit;
-    }
+    int error =
+        gs_audit_open(config->database_url, config->data_dir, config->audit_days * DAY_MS, &service->audit, problem);
+    api.audit = service->audit;
     if (error == 0 && config->delays_audit_counts) {
         gs_audit_delay_counts(service->audit);
     }
@@ -648,7 +643,7 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         http.websockets = error == 0 ? gs_stream_server_handler(service->streams) : http.websockets;
     }
     error = error != 0 ? error : gs_http_server_start(&http, &service->http, problem);
-    gs_token_keys_close(&keys);
+    gs_token_keys_close(&service->token_keys);
     return error;
 }
 
@@ -746,7 +741,8 @@ static int run(struct service *service, struct gs_problem *problem) {
 /* The priority is raised first, because the event loop shares a lock with the threads that write the log. */
 static int prepare_process(struct service *service, struct gs_problem *problem) {
     gs_id_subjects_trust(service->config.trusts_id_subjects);
-    int error = gs_priority_raise(service->config.realtime, &service->request_priority, problem);
+    int error = gs_priority_raise(service->config.realtime && !service->config.only_checks, &service->request_priority,
+                                  problem);
     if (gs_output_start() != 0) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start the threads that write the log");
     }
@@ -767,6 +763,34 @@ static void watch_crashes(struct service *service) {
     service->has_crashed_timer = gs_crash_watch(&crash, &service->crashed_timer);
 }
 
+static void report_rejections(const struct gs_serve_config *config, const struct gs_problem *first) {
+    (void)gs_output_start();
+    gs_log(GS_LOG_ERROR, "refused", "%s: %s%s", first->field, first->detail, config->advice);
+    for (size_t at = sizeof *first; at < config->rejected.length; at += sizeof *first) {
+        struct gs_problem problem;
+        memcpy(&problem, config->rejected.bytes + at, sizeof problem);
+        gs_log(GS_LOG_ERROR, "refused", "%s: %s", problem.field, problem.detail);
+    }
+}
+
+static int start(struct service *service, struct gs_problem *problem) {
+    watch_crashes(service);
+    gs_leftovers_look(&service->leftovers, service->config.data_dir, service->config.database_url);
+    int error = make_data_dir(service->config.data_dir, problem);
+    error = error != 0 ? error : read_local_timeline(service, problem);
+    if (error == 0 && uv_loop_init(&service->loop) != 0) {
+        error = gs_problem_set(problem, GS_EIO, "", "cannot create an event loop");
+    } else if (error == 0) {
+        error = run(service, problem);
+        uv_loop_close(&service->loop);
+    }
+    leave_database(service); /* unless the node has done so */
+    if (error != 0) {
+        gs_leftovers_remove(&service->leftovers);
+    }
+    return error;
+}
+
 int gs_cli_serve(int argc, char **argv) {
     struct service service = {0};
     struct gs_problem problem = {0};
@@ -776,8 +800,8 @@ int gs_cli_serve(int argc, char **argv) {
         return 0;
     }
     if (error != 0) {
-        (void)gs_output_start();
-        gs_log(GS_LOG_ERROR, "refused", "%s: %s%s", problem.field, problem.detail, service.config.advice);
+        report_rejections(&service.config, &problem);
+        gs_serve_config_close(&service.config);
         return 2;
     }
     signal(SIGPIPE, SIG_IGN);
@@ -787,26 +811,15 @@ int gs_cli_serve(int argc, char **argv) {
         gs_serve_config_close(&service.config);
         return 1;
     }
-    watch_crashes(&service);
-    gs_leftovers_look(&service.leftovers, service.config.data_dir, service.config.database_url);
     error = read_files(&service, &problem);
-    if (error == 0 && uv_loop_init(&service.loop) != 0) {
-        error = gs_problem_set(&problem, GS_EIO, "", "cannot create an event loop");
-    } else if (error == 0) {
-        error = run(&service, &problem);
-        uv_loop_close(&service.loop);
-    }
+    error = error != 0 || service.config.only_checks ? error : start(&service, &problem);
     if (error != 0) {
         gs_log(GS_LOG_ERROR, "failed", "%s%s", problem.detail,
                service.config.is_single_region ? gs_own_key_advise(&service.own_key, error) : "");
         service.status = 1;
     }
-    int refused = error;
     sodium_memzero(&service.keys, sizeof service.keys);
-    leave_database(&service); /* unless the node has done so */
-    if (refused != 0) {
-        gs_leftovers_remove(&service.leftovers);
-    }
+    gs_token_keys_close(&service.token_keys);
     gs_development_close(&service.development);
     gs_trust_close(&service.trust);
     gs_serve_config_close(&service.config);

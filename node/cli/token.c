@@ -1,11 +1,11 @@
 #include "node/auth/auth.h"
 #include "node/base/clock.h"
+#include "node/base/stray.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/cli/token_revoke.h"
-#include "node/runtime/config/stray.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -38,32 +38,17 @@ struct life {
     uint64_t length_s;
 };
 
-/* Appends the secret and a NUL. */
-static int read_secret_file(const char *path, struct gs_buffer *ret_secret, struct gs_problem *problem) {
-    struct gs_secret_file file = {0};
-    int error = gs_file_read_secret(path, &file, problem);
-    if (error == 0 && file.wide_encoding != NULL) {
-        gs_print_to(stderr, "globalstate token: " GS_SECRET_WIDE_WARNING "\n", path, file.wide_encoding);
-    }
-    if (error == 0) {
-        gs_buffer_append(ret_secret, file.secret.bytes, file.secret.length);
-        gs_buffer_byte(ret_secret, '\0');
-    }
-    gs_secret_file_close(&file);
-    return error != 0 ? error : ret_secret->failed;
-}
-
 static int read_secret(const struct wanted *wanted, struct gs_buffer *ret_secret, struct gs_problem *problem) {
     const char *secret = getenv("JWT_SECRET");
     if (wanted->secret_file != NULL) {
-        return read_secret_file(wanted->secret_file, ret_secret, problem);
+        return gs_file_read_secret(wanted->secret_file, ret_secret, problem);
     }
     if (secret == NULL) {
         return gs_problem_set(problem, GS_EINVAL, "", "--secret-file, --key-file or JWT_SECRET is required");
     }
-    gs_buffer_append(ret_secret, secret, gs_stray_without_cr(secret).length);
-    gs_buffer_byte(ret_secret, '\0');
-    return ret_secret->failed;
+    const char *stray = gs_stray_describe_secret(gs_slice_make(secret, strlen(secret)));
+    gs_buffer_text(ret_secret, secret);
+    return stray == NULL ? ret_secret->failed : gs_problem_set(problem, GS_EINVAL, "", "JWT_SECRET %s", stray);
 }
 
 /* The key to sign with; its bytes in `bytes`. */
@@ -81,8 +66,7 @@ static int read_key(const struct wanted *wanted, struct gs_buffer *bytes, struct
         *ret_key = (struct gs_jwt_key){.algorithm = GS_JWT_EDDSA, .bytes = gs_slice_make(bytes->bytes, bytes->length)};
     } else {
         error = read_secret(wanted, bytes, problem);
-        *ret_key = (struct gs_jwt_key){.algorithm = GS_JWT_HS256,
-                                       .bytes = gs_slice_make(bytes->bytes, error == 0 ? bytes->length - 1 : 0)};
+        *ret_key = (struct gs_jwt_key){.algorithm = GS_JWT_HS256, .bytes = gs_slice_make(bytes->bytes, bytes->length)};
     }
     if (wanted->kid != NULL) {
         ret_key->kid = gs_slice_make(wanted->kid, strlen(wanted->kid));

@@ -4,13 +4,11 @@
 #include "node/auth/key_file.h"
 #include "node/auth/verifier.h"
 #include "node/auth/weakness.h"
-#include "node/auth/words.h"
 #include "node/base/clock.h"
+#include "node/base/stray.h"
 #include "node/base/system/log.h"
 #include "node/cli/files.h"
-#include "node/runtime/config/stray.h"
 
-#include <globalstate/codec.h>
 #include <globalstate/text.h>
 
 #include <sodium.h>
@@ -26,13 +24,6 @@ static int keep(struct gs_token_keys *keys, const void *bytes, size_t length, st
     return copy != NULL ? 0 : gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory");
 }
 
-static void wipe(struct gs_buffer *text) {
-    if (text->bytes != NULL) {
-        sodium_memzero(text->bytes, text->length);
-    }
-    gs_buffer_close(text);
-}
-
 void gs_secret_warn_if_readable(const char *path) {
     struct stat about;
     if (stat(path, &about) == 0 && S_ISREG(about.st_mode) && (about.st_mode & S_IROTH) != 0) {
@@ -41,49 +32,20 @@ void gs_secret_warn_if_readable(const char *path) {
     }
 }
 
-/* A secret of random bytes may begin or end with anything. */
-static void warn_of_stray_secret(const char *path, struct gs_slice secret) {
-    const char *stray = gs_utf8_valid(secret.bytes, secret.length) ? gs_stray_describe(secret) : NULL;
-    if (stray != NULL) {
-        gs_log(GS_LOG_WARNING, "stray_characters", "the secret in %s %s; the node uses it unchanged", path, stray);
-    }
-}
-
-/* Tokens are accepted under both readings of a secret. The policy reserves two of its keys. */
-static int add_reading(struct gs_token_keys *keys, struct gs_slice secret, struct gs_problem *problem) {
-    if (keys->auth.key_count + 2 >= GS_JWT_KEYS_MAX) {
-        return 0;
-    }
-    struct gs_jwt_key *key = &keys->keys[keys->auth.key_count];
-    *key = (struct gs_jwt_key){.algorithm = GS_JWT_HS256};
-    const int error = keep(keys, secret.bytes, secret.length, &key->bytes, problem);
-    keys->auth.key_count += error == 0 ? 1 : 0;
-    return error;
-}
-
 static int read_secret(const struct gs_serve_config *config, struct gs_token_keys *keys, struct gs_problem *problem) {
     if (config->jwt_secret != NULL) {
-        const struct gs_slice line = gs_stray_without_cr(config->jwt_secret);
-        const size_t length = strlen(config->jwt_secret);
-        const int error = keep(keys, config->jwt_secret, length, &keys->auth.secret, problem);
-        return error != 0 || line.length == length ? error : add_reading(keys, line, problem);
+        return keep(keys, config->jwt_secret, strlen(config->jwt_secret), &keys->auth.secret, problem);
     }
     if (config->jwt_secret_file == NULL) {
         return 0;
     }
-    struct gs_secret_file file = {0};
-    int error = gs_file_read_secret(config->jwt_secret_file, &file, problem);
-    if (error == 0 && file.wide_encoding != NULL) {
-        gs_log(GS_LOG_WARNING, "secret_encoding", GS_SECRET_WIDE_WARNING, config->jwt_secret_file, file.wide_encoding);
-    }
+    struct gs_buffer secret = {0};
+    int error = gs_file_read_secret(config->jwt_secret_file, &secret, problem);
     if (error == 0) {
         gs_secret_warn_if_readable(config->jwt_secret_file);
-        warn_of_stray_secret(config->jwt_secret_file, file.secret);
-        struct gs_slice secret = file.with_mark.length > 0 ? file.with_mark : file.secret;
         error = keep(keys, secret.bytes, secret.length, &keys->auth.secret, problem);
     }
-    error = error == 0 && file.with_mark.length > 0 ? add_reading(keys, file.secret, problem) : error;
-    gs_secret_file_close(&file);
+    gs_secret_close(&secret);
     return error;
 }
 
@@ -105,12 +67,15 @@ static int read_public_key(const struct gs_serve_config *config, struct gs_token
     }
     struct gs_buffer text = {0};
     gs_public_key key;
-    int error = gs_file_read_line(path, &text, problem);
-    if (error == 0 && !parse_public_key(gs_slice_make(text.bytes, text.length - 1), &key)) {
-        error = gs_problem_set(
-            problem, GS_EINVAL, "JWT_PUBLIC_KEY_FILE",
-            "%s does not contain an Ed25519 public key as base64 or PEM; for RSA and P-256 keys, use JWT_JWKS_FILE",
-            path);
+    int error = gs_file_read(path, KEYS_FILE_MAX, &text, problem);
+    const struct gs_slice value = gs_stray_skip(gs_slice_make(text.bytes, text.length));
+    if (error == 0 && !parse_public_key(value, &key)) {
+        const char *stray = gs_stray_describe_secret(value);
+        error = gs_problem_set(problem, GS_EINVAL, "JWT_PUBLIC_KEY_FILE", "%s %s", path,
+                               stray != NULL ? stray
+                                             : "does not contain an Ed25519 public key as base64 or PEM; for RSA and "
+                                               "P-256 keys, use JWT_JWKS_FILE");
+        gs_text_explain(value, problem);
     }
     if (error == 0) {
         error = keep(keys, key.bytes, sizeof key.bytes, &keys->auth.public_key, problem);
@@ -141,20 +106,8 @@ static int read_keys(const struct gs_serve_config *config, struct gs_token_keys 
     if (has_secret) {
         gs_secret_warn_if_readable(config->jwt_keys_file);
     }
-    wipe(&text);
+    gs_secret_close(&text);
     return error;
-}
-
-static void warn_of_stray_id(const char *path, struct gs_slice text) {
-    struct gs_words words = {0};
-    while (gs_words_next(&text, &words)) {
-        const char *stray = words.count > 0 ? gs_stray_describe(words.words[0]) : NULL;
-        if (stray != NULL) {
-            gs_log(GS_LOG_WARNING, "stray_characters", "%s, line %u: the token id %s, so it may revoke nothing", path,
-                   (unsigned)words.line, stray);
-            return;
-        }
-    }
 }
 
 static int read_denied(const struct gs_serve_config *config, struct gs_token_keys *keys, struct gs_problem *problem) {
@@ -165,7 +118,6 @@ static int read_denied(const struct gs_serve_config *config, struct gs_token_key
     struct gs_buffer text = {0};
     int error = gs_file_read(path, GS_DENY_FILE_MAX, &text, problem);
     if (error == 0) {
-        warn_of_stray_id(path, gs_slice_make(text.bytes, text.length));
         error = gs_deny_list_parse((const char *)text.bytes, text.length, (int64_t)(gs_machine_ms() / 1000),
                                    &keys->arena, &keys->auth.denied, problem);
         if (error != 0) {
@@ -176,10 +128,6 @@ static int read_denied(const struct gs_serve_config *config, struct gs_token_key
     }
     gs_buffer_close(&text);
     return error;
-}
-
-static struct gs_slice alias_of(const char *claim) {
-    return claim != NULL ? gs_stray_strip(gs_slice_make(claim, strlen(claim))) : (struct gs_slice){0};
 }
 
 static void warn_if_weak(const char *which, struct gs_slice secret) {
@@ -193,16 +141,13 @@ int gs_token_keys_read(const struct gs_serve_config *config, struct gs_token_key
                        struct gs_problem *problem) {
     *ret_keys = (struct gs_token_keys){.auth = {.issuer = config->jwt_issuer,
                                                 .audience = config->jwt_audience,
-                                                .issuer_alias = alias_of(config->jwt_issuer),
-                                                .audience_alias = alias_of(config->jwt_audience),
                                                 .provider_issuer = config->jwks.issuer,
                                                 .provider_audience = config->jwks.audience,
                                                 .scope_prefix = config->jwks.scope_prefix,
                                                 .off = config->auth_off,
-                                                .is_development = config->is_development,
-                                                .ignores_jwts = !config->has_dev_players}};
+                                                .is_development = config->is_development}};
     ret_keys->auth.keys = ret_keys->keys;
-    int error = read_keys(config, ret_keys, problem); /* first: read_secret may append a key */
+    int error = read_keys(config, ret_keys, problem);
     if (error == 0) {
         error = read_public_key(config, ret_keys, problem);
     }

@@ -52,8 +52,10 @@ static int64_t read_expiry(struct gs_slice value) {
 
 static int add_line(struct gs_slice id, int64_t expires_s, struct gs_buffer *lines, struct gs_problem *problem) {
     if (!gs_jwt_id_valid(id)) {
-        return gs_problem_set(problem, GS_EINVAL, "", "a token id must have 1 to %d printable ASCII characters",
-                              GS_JWT_ID_MAX);
+        return gs_problem_set(
+            problem, GS_EINVAL, "",
+            "a token id must have 1 to %d printable ASCII characters, without quotes or commas around them",
+            GS_JWT_ID_MAX);
     }
     gs_buffer_append(lines, id.bytes, id.length);
     if (expires_s != INT64_MAX) {

@@ -4,11 +4,11 @@ runtime_lib = static_library(
   'gs_runtime',
   files(
     'config/config.c',
+    'config/environment.c',
     'config/injected.c',
     'config/key_variable.c',
     'config/setup_report.c',
     'config/single_region.c',
-    'config/stray.c',
     'config/type_list.c',
     'config/url.c',
     'gateway/admission.c',

@@ -23,7 +23,6 @@ struct gs_failures;
 struct gs_finding_log;
 struct gs_lease;
 struct gs_rejections;
-struct gs_loss_reports;
 struct gs_queues;
 struct gs_script_calls;
 struct gs_seasons;
@@ -65,7 +64,6 @@ struct gs_service {
     struct gs_provider *provider; /* NULL: there is no identity provider */
     struct gs_token_reports token_reports;
     struct gs_tickets *tickets;
-    struct gs_loss_reports *loss_reports;
     struct gs_rate_limit *address_limit;      /* NULL if there is no limit */
     struct gs_rate_limit *subject_limit;      /* NULL if there is no limit */
     struct gs_rate_limit *reason_limit;       /* limits requests with an Audit-Reason (access/audit_reason.h) */
@@ -73,7 +71,6 @@ struct gs_service {
     struct gs_rate_limit *player_query_limit; /* limits `subscribe` and `unsubscribe` messages; may be NULL */
     struct gs_rate_limit *player_limit;       /* NULL if there is no limit */
     struct gs_player_quotas *player_quotas;
-    bool replaces_any_socket;
     struct gs_accounts *accounts; /* each player's use of its budgets (access/account.h) */
     uint32_t requests_max;        /* the most HTTP requests in progress */
     struct gs_trusted_proxies trusted_proxies;

@@ -152,7 +152,6 @@ service_lib = static_library(
     'access/provider.c',
     'access/player.c',
     'access/player_quota.c',
-    'access/loss_reports.c',
     'access/rate_limit.c',
     'access/readiness.c',
     'access/retry.c',

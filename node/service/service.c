@@ -7,7 +7,6 @@
 #include "node/service/access/audit_reason.h"
 #include "node/service/access/budget.h"
 #include "node/service/access/handshake.h"
-#include "node/service/access/loss_reports.h"
 #include "node/service/access/provider.h"
 #include "node/service/access/retry.h"
 #include "node/service/actions/failures.h"
@@ -44,12 +43,9 @@ static int open_access(struct gs_service *service, const struct gs_service_confi
     const uint32_t query_rate = config->player_rate < GS_RATE_MAX / 2 ? 2 * config->player_rate : GS_RATE_MAX;
     service->player_query_limit = query_rate > 0 ? gs_rate_limit_new(query_rate, secret) : NULL;
     service->player_rate = config->player_rate;
-    service->replaces_any_socket = config->replaces_any_socket;
     service->player_quotas = gs_player_quotas_new();
     service->accounts = gs_accounts_new(&config->player_budgets);
-    service->loss_reports = config->reports_lost_tokens ? NULL : gs_loss_reports_new(secret);
     if (service->reason_limit == NULL || service->accounts == NULL || service->player_quotas == NULL ||
-        (!config->reports_lost_tokens && service->loss_reports == NULL) ||
         (config->player_rate > 0 && (service->player_limit == NULL || service->player_query_limit == NULL)) ||
         (config->address_rate > 0 && service->address_limit == NULL) ||
         (config->subject_rate > 0 && service->subject_limit == NULL)) {
@@ -181,7 +177,6 @@ void gs_service_free(struct gs_service *service) {
     gs_rate_limit_free(service->player_query_limit);
     gs_player_quotas_free(service->player_quotas);
     gs_accounts_free(service->accounts);
-    gs_loss_reports_free(service->loss_reports);
     gs_keyring_close(&service->keyring);
     gs_query_patterns_close(&service->query_patterns);
     gs_request_waits_destroy(&service->waits);
@@ -255,7 +250,6 @@ static void finish(struct gs_request *request, int error) {
         gs_request_mark_load(request, &request->fault);
         gs_fault_respond(request, &request->fault, &request->response);
         gs_router_write_allow(request);
-        gs_token_report_denial(request);
         gs_request_record_rejection(request);
     }
     gs_response_encode(request);

@@ -45,8 +45,6 @@ struct gs_service_config {
     const char *trusted_proxies;
     const char *cors_origins; /* the web origins that may send cross-origin requests (access/cors.h); may be NULL */
     struct gs_budget_limits player_budgets;
-    bool reports_lost_tokens; /* the codes for a lost causal token do not alternate (access/loss_reports.h) */
-    bool replaces_any_socket; /* a player's WebSockets are not probed (live/player_sockets.h) */
     enum gs_access_log_level log;
     /* The most requests that may be suspended at once in each kind of long wait, such as a long poll. It is a quarter
      * of the limit on HTTP requests in progress. */

@@ -113,6 +113,7 @@ process_tests = [
   ['schema_traps', files('cli/test_schema_traps.py'), [], 240],
   ['dev_controls', files('cli/test_dev_controls.py'), [], 120],
   ['single_region', files('cli/test_single_region.py'), [], 240],
+  ['settings', files('cli/test_settings.py'), [], 240],
   ['redeployment', files('cli/test_redeployment.py'), [], 240],
   ['development', files('cli/test_development.py'), [], 120],
   ['subscriptions', files('live/test_subscriptions.py'), [], 240],

@@ -23,7 +23,7 @@ FEATURES = {
     "Client libraries": ["client_c", "openapi_game_servers"],
     "Tooling": ["page_readme", "page_deployment", "page_operations", "page_runbook", "page_importing",
                 "page_clients", "page_edge", "openapi_made_client", "action_files", "development", "backup",
-                "released", "interface", "production", "setup", "doctor", "diagnosis"],
+                "released", "interface", "production", "settings", "setup", "doctor", "diagnosis"],
 }
 # openapi_patterns sends every operation of the API to real nodes, and fails if it has no case for one.
 CLUSTER_TESTS = {"openapi_patterns", "expected_failures"}.union(*FEATURES.values())

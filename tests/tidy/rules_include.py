@@ -48,7 +48,8 @@ PUBLIC = "include/globalstate/"
 IMPURE_BASE = ("node/base/clock.h", "node/base/durations.h", "node/base/system/")
 PURE_BASE = tuple(f"node/base/{name}.h"
                   for name in ("action_type", "assertion", "evict", "id_subjects", "items", "local_memory",
-                               "order", "player_id", "recycler", "rng", "shard", "table", "time_slice", "work"))
+                               "order", "player_id", "recycler", "rng", "shard", "stray", "table", "time_slice",
+                               "work"))
 LAYERS = {
     "include": Layer("include", PURE_LIBC | {"sodium.h"}, (PUBLIC,)),
     "crdt": Layer("crdt", PURE_LIBC | {"sodium.h", "msgpack.h"}, (PUBLIC, "crdt/")),

@@ -175,7 +175,6 @@ unit_tests = [
   ['rebuilder', files('test_rebuilder.c'), [runtime]],
   ['pacing', files('test_pacing.c'), [runtime]],
   ['sql_states_job', files('test_sql_states_job.c'), [runtime]],
-  ['loss_reports', files('test_loss_reports.c'), [service]],
   ['recent', files('test_recent.c'), [service]],
   ['subscription_work', files('test_subscription_work.c'), [subscriptions]],
   ['judge', files('test_judge.c'), [runtime]],

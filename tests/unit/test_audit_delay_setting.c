@@ -8,7 +8,7 @@
 
 static bool delays(char *mode, char *url) {
     char *arguments[] = {"--dev", "--data-dir", "unused", "--audit-delay-counts", mode, "--database-url", url};
-    struct gs_serve_config config;
+    struct gs_serve_config config = {0};
     struct gs_problem problem = {0};
     const int error = gs_serve_config_read(url != NULL ? 7 : 5, arguments, &config, &problem);
     assert_string_equal(problem.detail, "");

@@ -80,6 +80,7 @@ static bool read_settings(struct gs_serve_config *config, struct gs_buffer *out)
         if (gs_serve_config_read(0, NULL, config, &problem) == 0) {
             return true;
         }
+        gs_serve_config_close(config);
         const char *value = getenv(problem.field);
         const bool is_missing = value == NULL || value[0] == '\0';
         if (strcmp(previous, problem.field) != 0) {

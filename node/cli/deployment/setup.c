@@ -204,10 +204,10 @@ static int copy_shared(struct setup *setup, const char *folder, const char *name
                    : gs_problem_set(&setup->problem, GS_EINVAL, NULL,
                                     "%s is missing; copy it there from a running region", path_of(setup, ".", name));
     }
-    struct gs_secret_file file = {0};
-    int error = read_file(setup, source, name, &file.bytes);
-    error = error != 0 ? error : create(setup, folder, name, &file.bytes);
-    gs_secret_file_close(&file);
+    struct gs_buffer secret = {0};
+    int error = read_file(setup, source, name, &secret);
+    error = error != 0 ? error : create(setup, folder, name, &secret);
+    gs_secret_close(&secret);
     return error;
 }
 
@@ -228,7 +228,7 @@ static int create_token(struct setup *setup) {
     char claims[2][256];
     char id[33];
     uint8_t random[16];
-    struct gs_secret_file file = {0};
+    struct gs_buffer secret = {0};
     struct gs_buffer token = {0};
     randombytes_buf(random, sizeof random);
     snprintf(claims[0], sizeof claims[0], "%.*s",
@@ -242,14 +242,15 @@ static int create_token(struct setup *setup) {
                                          .audience = claims[1][0] != '\0' ? claims[1] : NULL,
                                          .issued_s = now_s,
                                          .expires_s = now_s + (int64_t)TOKEN_DAYS * 86400};
-    int error = gs_file_read_secret(path_of(setup, ".", "jwt-secret"), &file, &setup->problem);
-    if (error == 0 && gs_jwt_mint(&(struct gs_jwt_key){GS_JWT_HS256, file.secret, {0}}, &wanted, &token) != 0) {
+    int error = gs_file_read_secret(path_of(setup, ".", "jwt-secret"), &secret, &setup->problem);
+    if (error == 0 &&
+        gs_jwt_mint(&(struct gs_jwt_key){GS_JWT_HS256, gs_contents_of(&secret), {0}}, &wanted, &token) != 0) {
         error = gs_problem_set(&setup->problem, GS_EINVAL, NULL, "%s must have %d to %d bytes", setup->path,
                                GS_JWT_SECRET_MIN, GS_JWT_SECRET_MAX);
     }
     gs_buffer_byte(&token, '\n');
     error = error != 0 ? error : create(setup, ".", "admin-token", &token);
-    gs_secret_file_close(&file);
+    gs_secret_close(&secret);
     gs_buffer_close(&token);
     return error;
 }

@@ -1,21 +1,22 @@
 #include "node/runtime/config/config.h"
 
+#include "node/base/stray.h"
 #include "node/base/system/log.h"
 #include "node/base/system/process.h"
 #include "node/cache/redis_url.h"
 #include "node/model/shard_cluster.h"
 #include "node/model/split_setting.h"
-#include "node/runtime/config/injected.h"
+#include "node/runtime/config/environment.h"
 #include "node/runtime/config/key_variable.h"
 #include "node/runtime/config/single_region.h"
-#include "node/runtime/config/stray.h"
 #include "node/runtime/config/type_list.h"
 #include "node/runtime/config/url.h"
+#include "node/runtime/recovery/store_cluster.h"
 #include "node/store/breaker.h"
 #include "node/store/engine.h"
 #include "node/store/layout.h"
 
-#include <globalstate/text.h>
+#include <globalstate/codec.h>
 
 #include <errno.h>
 #include <inttypes.h>
@@ -23,33 +24,22 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
+/* The order is that of the manual: the basic settings, the features, and then tuning. */
 enum setting {
-    SERVER_ADDR,
-    STREAM_ADDR,
-    GOSSIP_ADDR,
-    ADVERTISE_ADDR,
-    PUBLIC_URL,
-    LOCATION,
-    REGION,
-    CLUSTER,
-    SHARD,
-    SPLIT,
-    TIMELINE,
-    SEEDS,
-    KEY_FILE,
-    TRUST_FILE,
-    KEY,
-    TRUST,
-    DATA_DIR,
     DATABASE_URL,
-    SCHEMAS,
-    WITNESS_DIR,
-    STANDBY,
-    LEASE,
-    HANDOVER_GRACE,
+    DATA_DIR,
     JWT_SECRET,
     JWT_SECRET_FILE,
+    SERVER_ADDR,
+    TRUSTED_PROXIES,
+    REGION,
+    CLUSTER,
+    KEY_FILE,
+    TRUST_FILE,
+    SEEDS,
+    GOSSIP_ADDR,
     JWT_PUBLIC_KEY_FILE,
     JWT_KEYS_FILE,
     JWT_DENY_FILE,
@@ -57,19 +47,35 @@ enum setting {
     JWT_AUDIENCE,
     AUTH,
     PLAYER_ID_SUBJECTS,
-    DEV_PLAYERS,
     JWKS_URL,
     JWKS_FILE,
     JWKS_ISSUER,
     JWKS_AUDIENCE,
     JWKS_SCOPE_PREFIX,
-    JWKS_REFRESH,
     JWKS_CA_FILE,
-    HTTP_THREADS,
-    HTTP_CONNECTIONS,
-    STREAM_CLIENTS,
-    RATE_ADDRESS,
-    RATE_SUBJECT,
+    ADVERTISE_ADDR,
+    PUBLIC_URL,
+    LOCATION,
+    KEY,
+    TRUST,
+    SHARD,
+    SPLIT,
+    STANDBY,
+    AWAIT_PEER,
+    SUSPEND_AFTER,
+    FENCE_AFTER,
+    SQL_LAYOUT,
+    SQL_STATES,
+    RETENTION,
+    AUDIT_DAYS,
+    MEMORY_BYTES,
+    REDIS_URL,
+    CORS_ORIGINS,
+    PURGE_URL,
+    PURGE_HEADER,
+    STREAM_ADDR,
+    HTTP_LOG,
+    SCHEMAS,
     RATE_PLAYER,
     PLAYER_WRITE_BYTES, /* these six are in the order of enum gs_budget */
     PLAYER_BYTES,
@@ -77,28 +83,29 @@ enum setting {
     PLAYER_UNSENT_BYTES,
     PLAYER_QUERIES,
     PLAYER_AGGREGATE_BYTES,
-    PLAYER_SOCKET_PROBES,
-    TRUSTED_PROXIES,
-    CORS_ORIGINS,
-    PURGE_URL,
-    PURGE_HEADER,
-    SQL_LAYOUT,
-    SQL_STATES,
-    SQL_STATES_INTERVAL,
-    HTTP_LOG,
+    TIMELINE,
+    ACCEPT_LOST_KEYS,
+    TIMERS,
+    DETECTION,
+    CATCH_UP_TIMEOUT,
+    HTTP_THREADS,
+    HTTP_CONNECTIONS,
+    STREAM_CLIENTS,
+    RATE_ADDRESS,
+    RATE_SUBJECT,
     QUEUE_TARGET,
     SCHEDULING,
-    MEMORY_BYTES,
     L1_BYTES,
     INDEX_BYTES,
-    REDIS_URL,
-    REDIS_TIMEOUT,
     REQUESTS_IN_MEMORY,
+    REDIS_TIMEOUT,
     BREAKER_THRESHOLD,
-    TLS,
+    SQL_STATES_INTERVAL,
     AUDIT_DELAY_COUNTS,
-    AUDIT_DAYS,
-    RETENTION,
+    JWKS_REFRESH,
+    WITNESS_DIR,
+    LEASE,
+    HANDOVER_GRACE,
     MAX_SKEW,
     SYNC_INTERVAL,
     VERIFY_INTERVAL,
@@ -106,16 +113,7 @@ enum setting {
     BOOTSTRAP_RATE,
     ACK_INTERVAL,
     START_WAIT,
-    CATCH_UP_TIMEOUT,
-    AWAIT_PEER,
-    ACCEPT_LOST_KEYS,
-    TIMERS,
-    DETECTION,
     CLOSE_AFTER,
-    SUSPEND_AFTER,
-    FENCE_AFTER,
-    REPORT_LOST_TOKENS,
-    LIMIT_WORK,
     SETTING_COUNT
 };
 
@@ -127,62 +125,28 @@ static const struct {
     uint64_t least, most; /* of a number; most 0: not one */
     const char *section;  /* begins with this row; NULL: goes on */
 } settings[SETTING_COUNT] = {
+    [DATABASE_URL] = {"DATABASE_URL", "database-url", NULL,
+                      "sqlite:PATH or postgres://… (default: SQLite in the data directory)",
+                      .section = "Basic settings"},
+    [DATA_DIR] = {"GS_DATA_DIR", "data-dir", "data", "directory for the SQLite store and the node's other files"},
+    [JWT_SECRET] = {"JWT_SECRET", "jwt-secret", NULL, "HS256 key of at least 32 bytes"},
+    [JWT_SECRET_FILE] = {"JWT_SECRET_FILE", "jwt-secret-file", NULL,
+                         "file containing the HS256 key; reloaded on SIGHUP"},
     [SERVER_ADDR] =
         {"SERVER_ADDR", "server-addr", ":8087",
-         "HTTP address: HOST:PORT, [IPV6]:PORT, or :PORT for all interfaces; localhost means 127.0.0.1 and ::1",
-         .section = "Addresses and identity"},
-    [STREAM_ADDR] = {"STREAM_ADDR", "stream-addr", "",
-                     "second WebSocket address (default: port 8088 on the host of SERVER_ADDR, if free); off disables "
-                     "WebSockets at both"},
-    [GOSSIP_ADDR] = {"GOSSIP_ADDR", "gossip-addr", ":8089", "address for peer connections"},
-    [ADVERTISE_ADDR] = {"GS_ADVERTISE_ADDR", "advertise-addr", "",
-                        "HOST:PORT list at which peers can reach GOSSIP_ADDR, or off (default: its host, or this "
-                        "machine's first address)"},
-    [PUBLIC_URL] = {"GS_PUBLIC_URL", "public-url", NULL,
-                    "URL at which clients reach this region, for `globalstate doctor --probe`"},
-    [LOCATION] = {"GS_LOCATION", "location", "",
-                  "latitude, longitude and place for the dashboard's map: `53.3,-6.3 Dublin`"},
+         "HTTP address: HOST:PORT, [IPV6]:PORT, or :PORT for all interfaces; localhost means 127.0.0.1 and ::1"},
+    [TRUSTED_PROXIES] = {"GS_TRUSTED_PROXIES", "trusted-proxies", "",
+                         "IP addresses or networks (10.0.0.0/8) of proxies whose X-Forwarded-For is trusted"},
     [REGION] = {"GS_REGION", "region", NULL, "region name, as in the trust file (required in a cluster)"},
     [CLUSTER] = {"GS_CLUSTER", "cluster", GS_CLUSTER_DEFAULT, "cluster name; peers with another name are rejected"},
-    [SHARD] = {"GS_SHARD", "shard", NULL,
-               "I/N: this process serves shard I of N, with I from 0 and N up to 64; only a split changes it for a "
-               "store (default: "
-               "no shards)"},
-    [SPLIT] = {"GS_SPLIT", "split", NULL,
-               "value printed by `globalstate split --become`; for empty regions that join a shard after a split"},
-    [TIMELINE] =
-        {"GS_TIMELINE", "timeline", "",
-         "timeline printed by `globalstate restore --at`; for empty regions that join after a point-in-time recovery"},
-    [SEEDS] = {"GS_SEEDS", "seeds", "", "peers to connect to: HOST:PORT,HOST:PORT,…"},
     [KEY_FILE] = {"GS_KEY_FILE", "key-file", NULL,
                   "the region's secret key, from `globalstate keygen` (required in a cluster)"},
     [TRUST_FILE] = {"GS_TRUST_FILE", "trust-file", NULL,
                     "public keys of all regions, one per line; reloaded on SIGHUP (required in a cluster)"},
-    [KEY] = {"GS_KEY", NULL, NULL, "the key itself, instead of GS_KEY_FILE"},
-    [TRUST] = {"GS_TRUST", NULL, NULL,
-               "the lines of the trust file, instead of GS_TRUST_FILE; commas may separate them"},
-    [DATA_DIR] = {"GS_DATA_DIR", "data-dir", "data", "directory for the SQLite store and the node's other files",
-                  .section = "Storage"},
-    [DATABASE_URL] = {"DATABASE_URL", "database-url", NULL,
-                      "sqlite:PATH or postgres://… (default: SQLite in the data directory)"},
-    [SCHEMAS] = {"GS_SCHEMAS", "schemas", NULL,
-                 "with --dev: directory of schemas and actions, which the node applies and reloads when files change"},
-    [WITNESS_DIR] = {"GS_WITNESS_DIR", "witness-dir", "/dev/shm",
-                     "tmpfs directory that records the last write until the next reboot, so that a restarted node "
-                     "resumes immediately; off: always consult the other regions first"},
-    [STANDBY] = {"GS_STANDBY", "standby", "off",
-                 "on: several processes share this region's key and PostgreSQL database, and one of them is active",
-                 .section = "High availability"},
-    [LEASE] = {"GS_LEASE", "lease", "5000", "milliseconds without a renewal of the lease before a standby takes over",
-               .least = 1000, .most = 60000},
-    [HANDOVER_GRACE] = {"GS_HANDOVER_GRACE", "handover-grace", "2000",
-                        "milliseconds that the active process keeps serving after SIGTERM if there is a standby",
-                        .least = 0, .most = 30000},
-    [JWT_SECRET] = {"JWT_SECRET", "jwt-secret", NULL, "HS256 key of at least 32 bytes", .section = "Authentication"},
-    [JWT_SECRET_FILE] = {"JWT_SECRET_FILE", "jwt-secret-file", NULL,
-                         "file containing the HS256 key; reloaded on SIGHUP"},
+    [SEEDS] = {"GS_SEEDS", "seeds", "", "peers to connect to: HOST:PORT,HOST:PORT,…"},
+    [GOSSIP_ADDR] = {"GOSSIP_ADDR", "gossip-addr", ":8089", "address for peer connections"},
     [JWT_PUBLIC_KEY_FILE] = {"JWT_PUBLIC_KEY_FILE", "jwt-public-key-file", NULL,
-                             "file containing an Ed25519 public key, as base64 or PEM"},
+                             "file containing an Ed25519 public key, as base64 or PEM", .section = "Tokens"},
     [JWT_KEYS_FILE] = {"JWT_KEYS_FILE", "jwt-keys-file", NULL,
                        "token keys, one `KID HS256|EdDSA BASE64` per line; reloaded on SIGHUP"},
     [JWT_DENY_FILE] = {"JWT_DENY_FILE", "jwt-deny-file", NULL,
@@ -192,8 +156,6 @@ static const struct {
     [AUTH] = {"GS_AUTH", "auth", "on", "off disables authentication and allows only loopback addresses"},
     [PLAYER_ID_SUBJECTS] = {"GS_PLAYER_ID_SUBJECTS", "player-id-subjects", "off",
                             "on: a `sub` in the form of a player id is that id; only if players cannot choose a `sub`"},
-    [DEV_PLAYERS] = {"GS_DEV_PLAYERS", "dev-players", "on",
-                     "off: a --dev node that requires no tokens treats a JWT without scopes as an administrator's"},
     [JWKS_URL] = {"JWT_JWKS_URL", "jwt-jwks-url", NULL,
                   "URL of the provider's key set: https, or http to a loopback address",
                   .section = "Identity provider"},
@@ -205,24 +167,68 @@ static const struct {
     [JWKS_SCOPE_PREFIX] =
         {"GS_JWKS_SCOPE_PREFIX", "jwks-scope-prefix", NULL,
          "prefix of the provider's scopes for this API; without it, all of its tokens are player tokens"},
-    [JWKS_REFRESH] = {"GS_JWKS_REFRESH", "jwks-refresh", "3600", "seconds between fetches of the key set", .least = 1,
-                      .most = 86400},
     [JWKS_CA_FILE] = {"GS_JWKS_CA_FILE", "jwks-ca-file", NULL,
                       "PEM file of certificate authorities for the URL, instead of the system's"},
-    [HTTP_THREADS] = {"GS_HTTP_THREADS", "http-threads", "256",
-                      "maximum number of HTTP requests in progress; further requests wait", .least = 4, .most = 16384,
-                      .section = "HTTP and load"},
-    [HTTP_CONNECTIONS] = {"GS_HTTP_CONNECTIONS", "http-connections", "16384",
-                          "maximum number of HTTP connections; at the limit, the longest idle one is closed",
-                          .least = 1, .most = 1000000},
-    [STREAM_CLIENTS] = {"GS_STREAM_CLIENTS", "stream-clients", "16384", "maximum number of WebSocket clients",
-                        .least = 1, .most = 1000000},
-    [RATE_ADDRESS] = {"GS_RATE_ADDRESS", "rate-address", "100000",
-                      "requests per second per client address; 0: unlimited", .least = 0, .most = 10000000},
-    [RATE_SUBJECT] = {"GS_RATE_SUBJECT", "rate-subject", "100000",
-                      "requests per second per token subject; 0: unlimited", .least = 0, .most = 10000000},
+    [ADVERTISE_ADDR] = {"GS_ADVERTISE_ADDR", "advertise-addr", "",
+                        "HOST:PORT list at which peers can reach GOSSIP_ADDR, or off (default: its host, or this "
+                        "machine's first address)",
+                        .section = "Regions and shards"},
+    [PUBLIC_URL] = {"GS_PUBLIC_URL", "public-url", NULL,
+                    "URL at which clients reach this region, for `globalstate doctor --probe`"},
+    [LOCATION] = {"GS_LOCATION", "location", "",
+                  "latitude, longitude and place for the dashboard's map: `53.3,-6.3 Dublin`"},
+    [KEY] = {"GS_KEY", NULL, NULL, "the key itself, instead of GS_KEY_FILE"},
+    [TRUST] = {"GS_TRUST", NULL, NULL,
+               "the lines of the trust file, instead of GS_TRUST_FILE; commas may separate them"},
+    [SHARD] = {"GS_SHARD", "shard", NULL,
+               "I/N: this process serves shard I of N, with I from 0 and N up to 64; only a split changes it for a "
+               "store (default: "
+               "no shards)"},
+    [SPLIT] = {"GS_SPLIT", "split", NULL,
+               "value printed by `globalstate split --become`; for empty regions that join a shard after a split"},
+    [STANDBY] = {"GS_STANDBY", "standby", "off",
+                 "on: several processes share this region's key and PostgreSQL database, and one of them is active",
+                 .section = "Failover"},
+    [AWAIT_PEER] = {"GS_AWAIT_PEER", "await-peer", "off",
+                    "on: with an empty or restored store, and after a reboot, serve no state until a peer connects"},
+    [SUSPEND_AFTER] = {"GS_SUSPEND_AFTER", "suspend-after", "0",
+                       "milliseconds without contact, or without the ability to write, after which the other regions "
+                       "suspend this one, which stops using its homes before then; at least 5000, or 0: never",
+                       .least = 0, .most = UINT64_C(86400000)},
+    [FENCE_AFTER] = {"GS_FENCE_AFTER", "fence-after", "0",
+                     "with GS_SUSPEND_AFTER: milliseconds without a response from any peer, after which this region "
+                     "rejects new writes that need a home or rights; at least 2000, or 0: when its peer lease expires",
+                     .least = 0, .most = UINT64_C(86400000)},
+    [SQL_LAYOUT] = {GS_LAYOUT_SETTING, "sql-layout", "plain",
+                    "tables of a new PostgreSQL database: plain, or compact (a quarter of the size)",
+                    .section = "Storage and retention"},
+    [SQL_STATES] = {"GS_SQL_STATES", "sql-states", NULL,
+                    "types whose states PostgreSQL shows in the table current_states: player,guild or *"},
+    [RETENTION] = {"GS_RETENTION", "retention", "forever",
+                   "event retention by aggregate type: combat=30d,*=365d (s, m, h, d or forever)"},
+    [AUDIT_DAYS] = {"GS_AUDIT_DAYS", "audit-days", "365", "audit log retention in days; 0: forever", .least = 0,
+                    .most = 36500},
+    [MEMORY_BYTES] = {"GS_MEMORY_BYTES", "memory-bytes", NULL,
+                      "memory budget in bytes for the whole process (default: three quarters of the machine's memory "
+                      "or of the limit of its container or systemd unit)",
+                      .least = UINT64_C(1) << 25, .most = UINT64_C(1) << 42},
+    [REDIS_URL] = {"REDIS_URL", "redis-url", NULL,
+                   "Redis server that caches states evicted from memory: "
+                   "redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE] or unix://… (default: none)"},
+    [CORS_ORIGINS] = {"GS_CORS_ORIGINS", "cors-origins", "",
+                      "web origins that may call this node from a browser: https://play.example …",
+                      .section = "HTTP and development"},
+    [PURGE_URL] = {"GS_PURGE_URL", "purge-url", NULL,
+                   "URL of the HTTP cache to notify when public aggregates change: http://127.0.0.1:6083/purge"},
+    [PURGE_HEADER] = {"GS_PURGE_HEADER", "purge-header", NULL,
+                      "header for purge requests, such as a CDN's API key: NAME: VALUE"},
+    [STREAM_ADDR] = {"STREAM_ADDR", "stream-addr", "", "off disables WebSockets, which otherwise use the HTTP port"},
+    [HTTP_LOG] = {"GS_HTTP_LOG", "http-log", "errors",
+                  "requests to log: off, errors (5xx), refusals (4xx and 5xx) or all"},
+    [SCHEMAS] = {"GS_SCHEMAS", "schemas", NULL,
+                 "with --dev: directory of schemas and actions, which the node applies and reloads when files change"},
     [RATE_PLAYER] = {"GS_RATE_PLAYER", "rate-player", "50", "requests per second per player; 0: unlimited", .least = 0,
-                     .most = 10000000},
+                     .most = 10000000, .section = "Limits for players"},
     [PLAYER_WRITE_BYTES] = {"GS_PLAYER_WRITE_BYTES", "player-write-bytes", "268435456",
                             "bytes that a player can write per day; 0: unlimited", .least = 0,
                             .most = UINT64_C(1) << 40},
@@ -242,24 +248,31 @@ static const struct {
         {"GS_PLAYER_AGGREGATE_BYTES", "player-aggregate-bytes", "1048576",
          "size to which players can grow an aggregate, unless its schema has access.maxBytes; 0: unlimited", .least = 0,
          .most = UINT64_C(1) << 40},
-    [PLAYER_SOCKET_PROBES] = {"GS_PLAYER_SOCKET_PROBES", "player-socket-probes", "on",
-                              "off: a player's ninth WebSocket always replaces another, even one that answers pings"},
-    [TRUSTED_PROXIES] = {"GS_TRUSTED_PROXIES", "trusted-proxies", "",
-                         "IP addresses or networks (10.0.0.0/8) of proxies whose X-Forwarded-For is trusted"},
-    [CORS_ORIGINS] = {"GS_CORS_ORIGINS", "cors-origins", "",
-                      "web origins that may call this node from a browser: https://play.example …"},
-    [PURGE_URL] = {"GS_PURGE_URL", "purge-url", NULL,
-                   "URL of the HTTP cache to notify when public aggregates change: http://127.0.0.1:6083/purge"},
-    [PURGE_HEADER] = {"GS_PURGE_HEADER", "purge-header", NULL,
-                      "header for purge requests, such as a CDN's API key: NAME: VALUE"},
-    [SQL_LAYOUT] = {GS_LAYOUT_SETTING, "sql-layout", "plain",
-                    "tables of a new PostgreSQL database: plain, or compact (a quarter of the size)"},
-    [SQL_STATES] = {"GS_SQL_STATES", "sql-states", NULL,
-                    "types whose states PostgreSQL shows in the table current_states: player,guild or *"},
-    [SQL_STATES_INTERVAL] = {"GS_SQL_STATES_INTERVAL", "sql-states-interval", "45",
-                             "seconds between two updates of one row of current_states", .least = 1, .most = 3600},
-    [HTTP_LOG] = {"GS_HTTP_LOG", "http-log", "errors",
-                  "requests to log: off, errors (5xx), refusals (4xx and 5xx) or all"},
+    [TIMELINE] =
+        {"GS_TIMELINE", "timeline", "",
+         "timeline printed by `globalstate restore --at`; for empty regions that join after a point-in-time recovery",
+         .section = "Recovery"},
+    [ACCEPT_LOST_KEYS] = {"GS_ACCEPT_LOST_KEYS", "accept-lost-keys", "off",
+                          "on: start and accept writes although idempotency keys are lost and cannot be recovered"},
+    [TIMERS] = {"GS_TIMERS", "timers", "on", "off: run no timers, for example if they crash the node; due timers wait"},
+    [DETECTION] = {"GS_DETECTION", "detection", "on",
+                   "off: postpone the detection of violations across regions, for example if a check crashes the node"},
+    [CATCH_UP_TIMEOUT] = {"GS_CATCH_UP_TIMEOUT", "catch-up-timeout", "10000",
+                          "milliseconds without progress after which a starting node stops waiting for its peers' "
+                          "events; 0: it does not wait",
+                          .least = 0, .most = 3600000},
+    [HTTP_THREADS] = {"GS_HTTP_THREADS", "http-threads", "256",
+                      "maximum number of HTTP requests in progress; further requests wait", .least = 4, .most = 16384,
+                      .section = "Tuning of a node"},
+    [HTTP_CONNECTIONS] = {"GS_HTTP_CONNECTIONS", "http-connections", "16384",
+                          "maximum number of HTTP connections; at the limit, the longest idle one is closed",
+                          .least = 1, .most = 1000000},
+    [STREAM_CLIENTS] = {"GS_STREAM_CLIENTS", "stream-clients", "16384", "maximum number of WebSocket clients",
+                        .least = 1, .most = 1000000},
+    [RATE_ADDRESS] = {"GS_RATE_ADDRESS", "rate-address", "100000",
+                      "requests per second per client address; 0: unlimited", .least = 0, .most = 10000000},
+    [RATE_SUBJECT] = {"GS_RATE_SUBJECT", "rate-subject", "100000",
+                      "requests per second per token subject; 0: unlimited", .least = 0, .most = 10000000},
     [QUEUE_TARGET] = {"GS_QUEUE_TARGET", "queue-target", "10",
                       "milliseconds that a request may wait, in addition to the store's commit time, before new "
                       "requests are rejected; 0: unlimited",
@@ -267,39 +280,41 @@ static const struct {
     [SCHEDULING] =
         {"GS_SCHEDULING", "scheduling", "shared",
          "shared (normal Linux scheduling) or realtime (requests run in arrival order, ahead of other programs)"},
-    [MEMORY_BYTES] = {"GS_MEMORY_BYTES", "memory-bytes", NULL,
-                      "memory budget in bytes for the whole process (default: three quarters of the machine's memory "
-                      "or of the limit of its container or systemd unit)",
-                      .least = UINT64_C(1) << 25, .most = UINT64_C(1) << 42},
     [L1_BYTES] = {"GS_L1_BYTES", "l1-bytes", NULL,
                   "memory budget in bytes for states and cached responses (default: a third of GS_MEMORY_BYTES)",
                   .least = UINT64_C(1) << 20, .most = UINT64_C(1) << 40},
     [INDEX_BYTES] = {"GS_INDEX_BYTES", "index-bytes", NULL,
                      "memory budget in bytes for indexes (default: a sixth of GS_MEMORY_BYTES)",
                      .least = UINT64_C(1) << 16, .most = UINT64_C(1) << 40},
-    [REDIS_URL] = {"REDIS_URL", "redis-url", NULL,
-                   "Redis server that caches states evicted from memory: "
-                   "redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE] or unix://… (default: none)"},
-    [REDIS_TIMEOUT] = {"GS_REDIS_TIMEOUT", "redis-timeout", "50",
-                       "milliseconds before a Redis read falls back to the store", .least = 1, .most = 10000},
     [REQUESTS_IN_MEMORY] =
         {"GS_REQUESTS_IN_MEMORY", "requests-in-memory", "25000",
          "number of recent idempotency keys held in memory; older keys are stored in files until they are 24 hours old",
          .least = 1000, .most = 100000000},
+    [REDIS_TIMEOUT] = {"GS_REDIS_TIMEOUT", "redis-timeout", "50",
+                       "milliseconds before a Redis read falls back to the store", .least = 1, .most = 10000},
     [BREAKER_THRESHOLD] = {"CIRCUIT_BREAKER_THRESHOLD", "circuit-breaker-threshold", "5",
                            "consecutive store failures after which requests fail immediately instead of waiting",
                            .least = 1, .most = GS_BREAKER_THRESHOLD_MAX},
-    [TLS] = {"GS_TLS", "tls", "off", "must be off; terminate TLS in a proxy (deploy/up.sh --tls)"},
+    [SQL_STATES_INTERVAL] = {"GS_SQL_STATES_INTERVAL", "sql-states-interval", "45",
+                             "seconds between two updates of one row of current_states", .least = 1, .most = 3600},
     [AUDIT_DELAY_COUNTS] = {"GS_AUDIT_DELAY_COUNTS", "audit-delay-counts", "off",
                             "on: with SQLite and many readers, save CPU time by storing the audit log's counts of "
                             "repeated reads about every 15 s; all: with PostgreSQL too"},
-    [AUDIT_DAYS] = {"GS_AUDIT_DAYS", "audit-days", "365", "audit log retention in days; 0: forever", .least = 0,
-                    .most = 36500, .section = "Retention"},
-    [RETENTION] = {"GS_RETENTION", "retention", "forever",
-                   "event retention by aggregate type: combat=30d,*=365d (s, m, h, d or forever)"},
+    [JWKS_REFRESH] = {"GS_JWKS_REFRESH", "jwks-refresh", "3600", "seconds between fetches of the key set", .least = 1,
+                      .most = 86400},
+    [WITNESS_DIR] = {"GS_WITNESS_DIR", "witness-dir", "/dev/shm",
+                     "tmpfs directory that records the last write until the next reboot, so that a restarted node "
+                     "resumes immediately; off: always consult the other regions first"},
+    [LEASE] = {"GS_LEASE", "lease", "5000", "milliseconds without a renewal of the lease before a standby takes over",
+               .least = 1000, .most = 60000},
+    [HANDOVER_GRACE] = {"GS_HANDOVER_GRACE", "handover-grace", "2000",
+                        "milliseconds that the active process keeps serving after SIGTERM if there is a standby",
+                        .least = 0, .most = 30000},
     [MAX_SKEW] = {"GS_MAX_SKEW", "max-skew", "60000",
                   "milliseconds that a peer's clock may be ahead of this node's clock", .least = 1,
-                  .most = UINT64_C(86400000), .section = "Replication"},
+                  .most = UINT64_C(86400000), .section = "Tuning of replication"},
+    [SYNC_INTERVAL] = {"GS_SYNC_INTERVAL", "sync-interval", "500",
+                       "milliseconds between anti-entropy rounds with a random peer", .least = 10, .most = 3600000},
     [VERIFY_INTERVAL] = {"GS_VERIFY_INTERVAL", "verify-interval", "300000",
                          "milliseconds between digest comparisons with all peers; 0: never", .least = 0,
                          .most = UINT64_C(86400000)},
@@ -310,48 +325,25 @@ static const struct {
     [BOOTSTRAP_RATE] = {"GS_BOOTSTRAP_RATE", "bootstrap-rate", "0",
                         "snapshot transfer limit in bytes per second; 0: unlimited", .least = 0,
                         .most = UINT64_C(1) << 40},
-    [SYNC_INTERVAL] = {"GS_SYNC_INTERVAL", "sync-interval", "500",
-                       "milliseconds between anti-entropy rounds with a random peer", .least = 10, .most = 3600000},
     [ACK_INTERVAL] = {"GS_ACK_INTERVAL", "ack-interval", "5000",
                       "milliseconds between acknowledgments from a node that only receives writes from peers",
                       .least = 10, .most = 3600000},
     [START_WAIT] = {"GS_START_WAIT", "start-wait", "1500", "milliseconds to wait for peers to respond after a start",
                     .least = 0, .most = 600000},
-    [CATCH_UP_TIMEOUT] = {"GS_CATCH_UP_TIMEOUT", "catch-up-timeout", "10000",
-                          "milliseconds without progress after which a starting node stops waiting for its peers' "
-                          "events; 0: it does not wait",
-                          .least = 0, .most = 3600000},
-    [AWAIT_PEER] = {"GS_AWAIT_PEER", "await-peer", "off",
-                    "on: with an empty or restored store, and after a reboot, serve no state until a peer connects"},
-    [ACCEPT_LOST_KEYS] = {"GS_ACCEPT_LOST_KEYS", "accept-lost-keys", "off",
-                          "on: start and accept writes although idempotency keys are lost and cannot be recovered"},
-    [TIMERS] = {"GS_TIMERS", "timers", "on", "off: run no timers, for example if they crash the node; due timers wait"},
-    [DETECTION] = {"GS_DETECTION", "detection", "on",
-                   "off: postpone the detection of violations across regions, for example if a check crashes the node"},
     [CLOSE_AFTER] =
         {"GS_CLOSE_AFTER", "close-after", "30000",
          "milliseconds without new events after which an earlier incarnation of this region is closed; 0: never",
          .least = 0, .most = UINT64_C(86400000)},
-    [LIMIT_WORK] = {"GS_LIMIT_WORK", "limit-work", "off",
-                    "on: reject a server's request that would block the node or exceed its memory budget"},
-    [REPORT_LOST_TOKENS] = {"GS_REPORT_LOST_TOKENS", "report-lost-tokens", "off",
-                            "on: a lost causal token always gets causal_token_lost; off: a repetition can get "
-                            "not_caught_up, which clients of 0.4 need"},
-    [SUSPEND_AFTER] = {"GS_SUSPEND_AFTER", "suspend-after", "0",
-                       "milliseconds without contact, or without the ability to write, after which the other regions "
-                       "suspend this one, which stops using its homes before then; at least 5000, or 0: never",
-                       .least = 0, .most = UINT64_C(86400000)},
-    [FENCE_AFTER] = {"GS_FENCE_AFTER", "fence-after", "0",
-                     "with GS_SUSPEND_AFTER: milliseconds without a response from any peer, after which this region "
-                     "rejects new writes that need a home or rights; at least 2000, or 0: when its peer lease expires",
-                     .least = 0, .most = UINT64_C(86400000)},
 };
 
 static void print_help(void) {
-    printf("usage: globalstate serve [--dev] [--FLAG VALUE]…\n\nRuns the node of one region until SIGINT or SIGTERM.\n"
+    printf("usage: globalstate serve [--dev] [--check] [--FLAG VALUE]…\n\nRuns the node of one region until SIGINT or "
+           "SIGTERM.\n"
            "DATABASE_URL and JWT_SECRET are enough for a single region, which creates its key in GS_DATA_DIR.\n"
            "With --dev, no setting is required: the node listens on 127.0.0.1 without tokens, and its data is\n"
-           "temporary unless GS_DATA_DIR is set.\n");
+           "temporary unless GS_DATA_DIR is set.\n"
+           "With --check, the command only reads the settings, keys and token files, and exits with 0 if they are "
+           "valid.\n");
     for (int i = 0; i < SETTING_COUNT; i++) {
         if (settings[i].section != NULL) {
             printf("\n%s\n", settings[i].section);
@@ -371,30 +363,6 @@ static void print_help(void) {
     }
 }
 
-extern char **environ;
-
-/* A misspelt GS_ variable would otherwise be a setting that silently does nothing. */
-static int check_environment(struct gs_problem *problem) {
-    for (char **entry = environ; *entry != NULL; entry++) {
-        const char *equals = strchr(*entry, '=');
-        if (equals == NULL || strncmp(*entry, "GS_", 3) != 0) {
-            continue;
-        }
-        size_t length = (size_t)(equals - *entry);
-        bool known = false;
-        for (int i = 0; i < SETTING_COUNT; i++) {
-            known = known || (strlen(settings[i].name) == length && strncmp(*entry, settings[i].name, length) == 0);
-        }
-        if (!known && !gs_variable_is_injected(*entry)) {
-            char name[64];
-            snprintf(name, sizeof name, "%.*s", (int)(length < 63 ? length : 63), *entry);
-            return gs_problem_set(problem, GS_EINVAL, name,
-                                  "unknown setting; `globalstate serve --help` lists the settings");
-        }
-    }
-    return 0;
-}
-
 static int find_flag(const char *name) {
     for (int i = 0; i < SETTING_COUNT; i++) {
         if (settings[i].flag != NULL && strcmp(name, settings[i].flag) == 0) {
@@ -404,29 +372,43 @@ static int find_flag(const char *name) {
     return -1;
 }
 
-static int read_flags(int argc, char **argv, const char *values[SETTING_COUNT], bool *ret_development,
-                      struct gs_problem *problem) {
+/* Returns 1 after --help, and otherwise 0. Mistakes go to `config->rejected`. */
+static int read_flags(int argc, char **argv, const char *values[SETTING_COUNT], struct gs_serve_config *config) {
     for (int i = 0; i < argc; i++) {
+        const int found = strncmp(argv[i], "--", 2) == 0 ? find_flag(argv[i] + 2) : -1;
+        struct gs_problem problem = {0};
         if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {
             print_help();
             return 1;
         }
         if (strcmp(argv[i], "--dev") == 0) {
-            *ret_development = true;
-            continue;
-        }
-        const int found = strncmp(argv[i], "--", 2) == 0 ? find_flag(argv[i] + 2) : -1;
-        if (found < 0) {
+            config->is_development = true;
+        } else if (strcmp(argv[i], "--check") == 0) {
+            config->only_checks = true;
+        } else if (found < 0) {
             char name[64]; /* without a value, which may be a secret */
             (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(argv[i], "=") + 1, argv[i]);
-            return gs_problem_set(problem, GS_EINVAL, name, "unknown flag; `globalstate serve --help` lists the flags");
+            gs_problem_set(&problem, GS_EINVAL, name, "unknown flag; " GS_UNKNOWN_ADVICE);
+            while (i + 1 < argc && strncmp(argv[i + 1], "--", 2) != 0) {
+                i++;
+            }
+        } else if (++i == argc) {
+            gs_problem_set(&problem, GS_EINVAL, argv[i - 1], "the flag needs a value");
+        } else {
+            values[found] = argv[i];
         }
-        if (++i == argc) {
-            return gs_problem_set(problem, GS_EINVAL, argv[i - 1], "the flag needs a value");
-        }
-        values[found] = argv[i];
+        gs_buffer_append(&config->rejected, &problem, problem.code != 0 ? sizeof problem : 0);
     }
     return 0;
+}
+
+/* Returns the first rejection as an error. */
+static int first_rejection(const struct gs_serve_config *config, struct gs_problem *problem) {
+    if (config->rejected.length == 0) {
+        return 0;
+    }
+    memcpy(problem, config->rejected.bytes, sizeof *problem);
+    return problem->code;
 }
 
 static bool is_given(const char *values[SETTING_COUNT], enum setting setting) {
@@ -445,7 +427,8 @@ static int use_development_defaults(const char *values[SETTING_COUNT], struct gs
                     {WITNESS_DIR, "off"},
                     {DATA_DIR, NULL}};
     config->port_may_vary = !is_given(values, SERVER_ADDR);
-    for (int i = JWT_SECRET; i <= AUTH; i++) {
+    config->has_auth_setting = is_given(values, JWT_SECRET) || is_given(values, JWT_SECRET_FILE);
+    for (int i = JWT_PUBLIC_KEY_FILE; i <= AUTH; i++) {
         config->has_auth_setting = config->has_auth_setting || is_given(values, (enum setting)i);
     }
     if (is_given(values, DATABASE_URL) && !is_given(values, DATA_DIR)) {
@@ -642,11 +625,6 @@ static int read_http(const char *values[SETTING_COUNT], struct gs_serve_config *
     uint64_t subject = 0;
     uint64_t player = 0;
     uint64_t queue_target = 0;
-    if (strcmp(values[TLS], "off") != 0) {
-        return gs_problem_set(
-            problem, GS_EINVAL, settings[TLS].name,
-            "the node does not support TLS; terminate TLS in a proxy, as deploy/up.sh --tls does with HAProxy");
-    }
     int error = read_number(values, RATE_ADDRESS, &address, problem);
     if (error == 0) {
         error = read_number(values, RATE_SUBJECT, &subject, problem);
@@ -808,7 +786,10 @@ static int check_complete(const char *values[SETTING_COUNT], bool is_development
     struct gs_buffer advice = {0};
     bool lacks_identity = false;
     int error = 0;
-    for (enum setting i = 0; i < SETTING_COUNT; i++) {
+    static const enum setting needed[] = {REGION,     CLUSTER,     KEY_FILE,     TRUST_FILE,
+                                          JWT_SECRET, JWKS_ISSUER, JWKS_AUDIENCE};
+    for (size_t at = 0; at < sizeof needed / sizeof needed[0]; at++) {
+        const enum setting i = needed[at];
         if (!is_missing(values, i, is_development)) {
             continue;
         }
@@ -884,39 +865,51 @@ static int read_shard(const char *text, struct gs_serve_config *config, struct g
                                 GS_SHARDS_MAX);
 }
 
-/* Whether the environment has `name` after a byte-order mark, or with blanks around it, where getenv does not find it.
- */
-static bool has_distorted_variable(const char *name) {
-    const size_t length = strlen(name);
-    for (char **entry = environ; *entry != NULL; entry++) {
-        const char *at = (const char *)gs_text_skip_mark(gs_slice_make(*entry, strlen(*entry))).bytes;
-        at += strspn(at, " \t");
-        if (strncmp(at, name, length) == 0 && at[length + strspn(at + length, " \t")] == '=' &&
-            (at != *entry || at[length] != '=')) {
-            return true;
-        }
-    }
-    return false;
+/* A store may exist under such a name, and a node that was merely given the clean name would begin an empty one. */
+static bool names_a_file(enum setting setting, const char *value) {
+    const char *path = setting == DATABASE_URL ? gs_store_file(value) : setting == DATA_DIR ? value : NULL;
+    return path != NULL && access(path, F_OK) == 0;
 }
 
-/* A secret, path, cluster name or claim of the studio's own tokens works with a stray character, as long as all users
- * have it. An identity provider's issuer and audience cannot match such a value, so there it is an error. */
-static int check_stray_characters(const char *values[SETTING_COUNT], struct gs_serve_config *config,
-                                  struct gs_problem *problem) {
-    const bool has_provider = optional(values, JWKS_URL) != NULL || optional(values, JWKS_FILE) != NULL;
-    config->suspicions = (const char **)gs_arena_alloc(&config->arena, SETTING_COUNT * sizeof *config->suspicions);
-    if (config->suspicions == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory");
+static int check_value(enum setting setting, const char *value, struct gs_problem *problem) {
+    const struct gs_slice text = gs_slice_make(value, strlen(value));
+    const char *stray = setting == JWT_SECRET ? gs_stray_describe_secret(text) : gs_stray_describe(text);
+    if (setting == TRUST) { /* It has the lines and comments of a file. */
+        stray = gs_stray_is_quoted(text) ? "is enclosed in quotes" : NULL;
     }
-    for (int i = 0; i < SETTING_COUNT; i++) {
-        const char *stray = values[i] != NULL ? gs_stray_describe(gs_slice_make(values[i], strlen(values[i]))) : NULL;
-        if (stray != NULL && has_provider && (i == JWKS_ISSUER || i == JWKS_AUDIENCE)) {
-            return gs_problem_set(problem, GS_EINVAL, settings[i].name, "the value %s, so no token would match it",
-                                  stray);
+    if (stray == NULL && setting == STREAM_ADDR && value[0] != '\0' && strcmp(value, "off") != 0) {
+        return gs_problem_set(problem, GS_EINVAL, settings[setting].name,
+                              "the only value is off; remove it, because WebSockets use /stream on the HTTP port "
+                              "(see CHANGELOG.md)");
+    }
+    return stray == NULL ? 0
+                         : gs_problem_set(problem, GS_EINVAL, settings[setting].name, "the value %s%s", stray,
+                                          names_a_file(setting, value)
+                                              ? "; it names an existing store, so rename that when you correct it"
+                                              : "");
+}
+
+/* Finds all unknown names and stray characters, so that an operator can correct them at once. */
+static int check_spelling(const char *values[SETTING_COUNT], struct gs_serve_config *config,
+                          struct gs_problem *problem) {
+    const char *names[SETTING_COUNT];
+    for (enum setting i = 0; i < SETTING_COUNT; i++) {
+        names[i] = settings[i].name;
+        if (i != CLUSTER && values[i] != NULL && check_value(i, values[i], problem) != 0) {
+            gs_buffer_append(&config->rejected, problem, sizeof *problem);
         }
-        config->suspicions[i] = i == KEY || i == TRUST ? NULL : stray; /* their readers ignore such characters */
     }
-    return 0;
+    gs_environment_check(names, SETTING_COUNT, &config->rejected);
+    return first_rejection(config, problem);
+}
+
+/* The flag takes a name as it is, so that an empty region can join any existing cluster. */
+static int check_cluster(const struct gs_serve_config *config, struct gs_problem *problem) {
+    char *name = getenv(settings[CLUSTER].name);
+    return name != config->cluster ||
+                   gs_store_cluster_adopt(config->database_url != NULL ? config->database_url : "", name)
+               ? 0
+               : check_value(CLUSTER, name, problem);
 }
 
 void gs_serve_config_warn(const struct gs_serve_config *config) {
@@ -925,19 +918,6 @@ void gs_serve_config_warn(const struct gs_serve_config *config) {
             GS_LOG_WARNING, "audience_shared",
             "GS_JWKS_AUDIENCE lists an envName, which admits the players of every Unity game that has an environment "
             "of that name; list envId:ENVIRONMENT_ID instead");
-    }
-    for (int i = 0; i < SETTING_COUNT; i++) {
-        if (has_distorted_variable(settings[i].name)) {
-            gs_log(GS_LOG_WARNING, "stray_characters",
-                   "the node ignores a variable %s, because its name contains a byte-order mark or a space",
-                   settings[i].name);
-        }
-        if (config->suspicions[i] != NULL) {
-            gs_log(GS_LOG_WARNING, "stray_characters", "the value of %s %s; %s", settings[i].name,
-                   config->suspicions[i],
-                   i == JWT_ISSUER || i == JWT_AUDIENCE ? "the node accepts tokens with and without those characters"
-                                                        : "the node uses it unchanged");
-        }
     }
 }
 
@@ -1078,24 +1058,21 @@ static void read_environment(const char *values[SETTING_COUNT]) {
     }
 }
 
-/* An issuer or audience that is only a line ending counts as empty. */
-static bool keeps_cr(int setting, const char *value) {
-    return setting == CLUSTER || setting == JWT_SECRET || setting == TRUST ||
-           ((setting == JWT_ISSUER || setting == JWT_AUDIENCE) && value[strspn(value, "\r\n")] != '\0');
+static void trim(int setting, char *value) {
+    /* check_cluster trims the cluster's name, and check_value rejects a store's name that needs its stray character. */
+    if (value != NULL && (setting != CLUSTER || value[strspn(value, "\r\n")] == '\0') &&
+        (setting < 0 || !names_a_file((enum setting)setting, value))) {
+        gs_stray_trim(value);
+    }
 }
 
 void gs_serve_config_trim(int argc, char **argv) {
+    gs_environment_skip_marks();
     for (int i = 1; i < argc; i++) {
-        const int flag = strncmp(argv[i - 1], "--", 2) == 0 ? find_flag(argv[i - 1] + 2) : -1;
-        if (!keeps_cr(flag, argv[i])) {
-            gs_stray_trim(argv[i], flag >= 0);
-        }
+        trim(strncmp(argv[i - 1], "--", 2) == 0 ? find_flag(argv[i - 1] + 2) : -1, argv[i]);
     }
     for (int i = 0; i < SETTING_COUNT; i++) {
-        char *value = getenv(settings[i].name); /* the environment of the process is writable */
-        if (value != NULL && !keeps_cr(i, value)) {
-            gs_stray_trim(value, true);
-        }
+        trim(i, getenv(settings[i].name)); /* the environment of the process is writable */
     }
 }
 
@@ -1106,7 +1083,8 @@ bool gs_serve_config_has_flag(const char *name) {
 int gs_serve_config_read_storage(int argc, char **argv, struct gs_serve_config *config, struct gs_problem *problem) {
     const char *values[SETTING_COUNT];
     read_environment(values);
-    int error = read_flags(argc, argv, values, &config->is_development, problem);
+    int error = read_flags(argc, argv, values, config);
+    error = error != 0 ? error : first_rejection(config, problem);
     error = error != 0 ? error : read_shard(optional(values, SHARD), config, problem);
     config->cluster = values[CLUSTER];
     error =
@@ -1116,14 +1094,15 @@ int gs_serve_config_read_storage(int argc, char **argv, struct gs_serve_config *
         gs_serve_config_set_data_dir(config, config->data_dir != NULL ? config->data_dir : values[DATA_DIR]) != 0) {
         error = gs_problem_set(problem, GS_ENOMEM, settings[DATA_DIR].name, "out of memory");
     }
-    return error;
+    return error != 0 ? error : check_cluster(config, problem);
 }
 
 int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_config, struct gs_problem *problem) {
     const char *values[SETTING_COUNT];
     read_environment(values);
     struct gs_serve_config config = {0};
-    int error = read_flags(argc, argv, values, &config.is_development, problem);
+    int error = read_flags(argc, argv, values, &config);
+    error = error != 0 ? error : check_spelling(values, &config, problem);
     if (error == 0 && config.is_development) {
         error = use_development_defaults(values, &config, problem);
     } else if (error == 0 && is_given(values, SCHEMAS)) {
@@ -1135,12 +1114,6 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
         error = use_single_region_defaults(values, &config, problem);
     }
     identify_log(values);
-    if (error == 0) {
-        error = check_stray_characters(values, &config, problem);
-    }
-    if (error == 0) {
-        error = check_environment(problem);
-    }
     if (error == 0) {
         error = read_identity(values, &config, problem);
         error = error != 0 ? error : check_complete(values, config.is_development, ret_config->advice, problem);
@@ -1174,10 +1147,6 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
         error = read_on_off(values, AWAIT_PEER, &config.awaits_peer, problem);
         error = error != 0 ? error : read_audit_delay(values, &config, problem);
         error = error != 0 ? error : read_on_off(values, ACCEPT_LOST_KEYS, &config.accepts_lost_keys, problem);
-        error = error != 0 ? error : read_on_off(values, DEV_PLAYERS, &config.has_dev_players, problem);
-        error = error != 0 ? error : read_on_off(values, PLAYER_SOCKET_PROBES, &config.probes_sockets, problem);
-        error = error != 0 ? error : read_on_off(values, REPORT_LOST_TOKENS, &config.reports_lost_tokens, problem);
-        error = error != 0 ? error : read_on_off(values, LIMIT_WORK, &config.limits_work, problem);
         error = error != 0 ? error : read_on_off(values, TIMERS, &config.runs_timers, problem);
         error = error != 0 ? error : read_on_off(values, DETECTION, &config.detects_violations, problem);
         error = error != 0 ? error : read_sql_states(values, &config, problem);
@@ -1189,7 +1158,7 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
         error = check_location(values[LOCATION], problem);
     }
     config.server_addr = values[SERVER_ADDR];
-    config.stream_addr = values[STREAM_ADDR];
+    config.has_streams = !is_set(values, STREAM_ADDR);
     config.gossip_addr = values[GOSSIP_ADDR];
     config.has_default_gossip_addr = !is_given(values, GOSSIP_ADDR);
     config.advertise_addr = values[ADVERTISE_ADDR];
@@ -1201,7 +1170,9 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     if (error == 0 && values[DATA_DIR] != NULL) {
         error = gs_serve_config_set_data_dir(&config, values[DATA_DIR]);
     }
+    error = error != 0 ? error : check_cluster(&config, problem);
     if (error != 0) {
+        ret_config->rejected = config.rejected;
         gs_arena_close(&config.arena);
         return error;
     }
@@ -1211,4 +1182,5 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
 
 void gs_serve_config_close(struct gs_serve_config *config) {
     gs_arena_close(&config->arena);
+    gs_buffer_close(&config->rejected);
 }

@@ -21,8 +21,8 @@ struct gs_serve_config {
     struct gs_arena arena; /* holds the strings */
     /* --dev. The caller then supplies `data_dir`, `key_file`, `trust_file` and a token secret where they are NULL. */
     bool is_development;
-    bool has_auth_setting; /* with --dev: a setting of the section "Authentication" was given */
-    bool has_dev_players;  /* with --dev and no authentication: a player's JWT is that player */
+    bool only_checks;      /* --check */
+    bool has_auth_setting; /* with --dev: a setting for tokens was given */
     bool port_may_vary;    /* with --dev: SERVER_ADDR was not given */
     const char *schemas;   /* with --dev: the directory to apply and reload, or NULL */
     bool is_single_region; /* see single_region.h; `key_file` and `trust_file` may not exist yet */
@@ -40,7 +40,7 @@ struct gs_serve_config {
     bool trusts_id_subjects;
     uint64_t lease_ms, handover_grace_ms;
     const char *server_addr;
-    const char *stream_addr; /* "off": none; "": port 8088 beside server_addr */
+    bool has_streams;
     const char *gossip_addr;
     bool has_default_gossip_addr;
     const char *public_url;     /* NULL: none */
@@ -75,7 +75,6 @@ struct gs_serve_config {
     uint32_t rate_player;
     bool has_rate_player; /* GS_RATE_PLAYER is given */
     struct gs_budget_limits player_budgets;
-    bool probes_sockets;
     const char *trusted_proxies; /* "" : none */
     const char *cors_origins;    /* "" : none */
     const char *sql_layout;      /* node/store/layout.h */
@@ -102,19 +101,21 @@ struct gs_serve_config {
     uint64_t ack_interval_ms;
     uint64_t start_wait_ms;
     uint64_t catch_up_timeout_ms;
-    bool awaits_peer, accepts_lost_keys, runs_timers, detects_violations, reports_lost_tokens, limits_work;
+    bool awaits_peer, accepts_lost_keys, runs_timers, detects_violations;
     uint64_t close_after_ms;   /* 0: never */
     uint64_t suspend_after_ms; /* 0: never */
     uint64_t fence_after_ms;   /* 0: only when the peer lease expires */
     uint64_t verify_interval_ms;
     uint64_t bootstrap_events, bootstrap_rate;
-    const char **suspicions;     /* for gs_serve_config_warn: one entry for each setting, usually NULL */
+    struct gs_buffer rejected;   /* an array of struct gs_problem; see gs_serve_config_read */
     char advice[GS_ADVICE_SIZE]; /* see gs_serve_config_read */
 };
 
 /* Reads the environment and the arguments after `serve`. 0; GS_EINVAL with the setting in `problem->field`; 1 if
  * `--help` was asked for and printed. Calls gs_log_identify, even if it fails. If settings are missing, the problem
- * names the first, and `ret_config->advice` continues its text with the others and the remedies. */
+ * names the first, and `ret_config->advice` continues its text with the others and the remedies. If settings are
+ * unknown or have stray characters, `ret_config->rejected` lists them all. The caller zeroes `ret_config`, and closes
+ * it in any case. */
 int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_config, struct gs_problem *problem);
 /* For a command on a stopped node: reads only the store, data directory, cluster, shard and key file, and requires no
  * setting. `config` is zeroed, except that `database_url` and `data_dir` may override the settings. The caller closes
@@ -122,13 +123,12 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
 int gs_serve_config_read_storage(int argc, char **argv, struct gs_serve_config *config, struct gs_problem *problem);
 /* Returns the memory budget for any command: GS_MEMORY_BYTES, or its default if that is unset or invalid. */
 uint64_t gs_serve_config_memory_bytes(void);
-/* Applies gs_stray_trim to the arguments of any command, and to the variables of all settings. The cluster's name,
- * JWT_SECRET, GS_JWT_ISSUER and GS_JWT_AUDIENCE stay unchanged, because stores and tokens may depend on their bytes.
- * Call it before any thread starts. */
+/* Applies gs_stray_trim to the arguments of any command, and to the names and values of all settings. The name of a
+ * cluster depends on the store (gs_store_cluster_adopt), so it stays unchanged. Call it before any thread starts. */
 void gs_serve_config_trim(int argc, char **argv);
 /* True if a setting has the flag `--name`. */
 bool gs_serve_config_has_flag(const char *name);
-/* Logs the settings whose names or accepted values probably have stray characters. */
+/* Logs the settings that are valid but unsafe. */
 void gs_serve_config_warn(const struct gs_serve_config *config);
 /* Sets the data directory, which is borrowed, and the paths that depend on it. GS_ENOMEM. */
 int gs_serve_config_set_data_dir(struct gs_serve_config *config, const char *data_dir);

@@ -1,7 +1,6 @@
 #include "node/runtime/config/setup_report.h"
 
 #include "node/base/items.h"
-#include "node/runtime/config/stray.h"
 #include "node/store/engine.h"
 
 #include <globalstate/json_document.h>
@@ -84,13 +83,11 @@ static void write_settings(const struct gs_serve_config *config, struct gs_buffe
                  {"GS_JWKS_SCOPE_PREFIX", config->jwks.scope_prefix},
                  {"GS_JWT_AUDIENCE", config->jwt_audience},
                  {"GS_JWT_ISSUER", config->jwt_issuer},
-                 {"GS_LIMIT_WORK", config->limits_work ? "on" : "off"},
                  {"GS_PLAYER_ID_SUBJECTS", config->trusts_id_subjects ? "on" : "off"},
-                 {"GS_REPORT_LOST_TOKENS", config->reports_lost_tokens ? "on" : "off"},
                  {"JWT_DENY_FILE", config->jwt_deny_file != NULL ? "set" : ""}};
     gs_json_object(out, "settings");
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-        write_text(texts[i].name, gs_stray_strip(gs_characters_of(texts[i].text != NULL ? texts[i].text : "")), out);
+        write_text(texts[i].name, gs_characters_of(texts[i].text != NULL ? texts[i].text : ""), out);
     }
     gs_json_format(out, "GS_AUDIT_DAYS", "%" PRIu64, config->audit_days);
     gs_json_format(out, "GS_FENCE_AFTER", "%" PRIu64, config->fence_after_ms);

@@ -57,8 +57,6 @@ static const struct kind {
      "start or upgrade the region and let it connect, or run the doctor against its own URL"},
     {"revocations_differ", CHECK, "a token that is revoked in one region still works in another",
      "give every region the same JWT_DENY_FILE, and reload the nodes"},
-    {"secret_encoding", FILE_WARNING, "tokens of other issuers may be rejected",
-     "save the file as UTF-8, and reload the node"},
     {"secret_readable", FILE_WARNING,
      "every user who can enter its folder can act as the region, its proxy or an administrator",
      "correct the file's mode, and reload the node"},
@@ -74,8 +72,6 @@ static const struct kind {
      "a region on SQLite has no SQL tables and no standby, and is not in the database's backups",
      "set DATABASE_URL in each region; see \"Move from SQLite\" in postgresql.md before you change a region that has "
      "data"},
-    {"stray_characters", WARNING, "the value may not match what other regions and clients use",
-     "remove those characters, and restart the node"},
     {"token_keys_differ", CHECK, "a client that fails over gets 401, and stops",
      "give every region the same token keys, such as the file of JWT_SECRET_FILE, and reload the nodes"},
     {"two_keys", FILE_WARNING, "retention and closings wait for the unused key",

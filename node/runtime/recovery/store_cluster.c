@@ -1,5 +1,6 @@
 #include "node/runtime/recovery/store_cluster.h"
 
+#include "node/base/stray.h"
 #include "node/model/shard_cluster.h"
 #include "node/store/log/cluster_id.h"
 
@@ -41,6 +42,19 @@ int gs_store_cluster_look(const char *url, const char *setting, const char *name
     return gs_store_look(url, &reader, NULL) == 0 && read_and_close(reader, &logged) == 0
                ? check_name(&logged, setting, name, problem)
                : 0;
+}
+
+bool gs_store_cluster_adopt(const char *url, char *name) {
+    struct gs_history_reader *reader = NULL;
+    struct gs_shard shard;
+    gs_cluster logged;
+    if (name == NULL || gs_stray_describe(gs_slice_make(name, strlen(name))) == NULL ||
+        (gs_store_look(url, &reader, NULL) == 0 && read_and_close(reader, &logged) == 0 &&
+         gs_shard_of_cluster(name, &logged, &shard))) {
+        return true;
+    }
+    gs_stray_trim(name);
+    return gs_stray_describe(gs_slice_make(name, strlen(name))) == NULL;
 }
 
 int gs_store_cluster_check(struct gs_store *store, const char *name, const gs_cluster *expected,

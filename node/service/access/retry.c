@@ -1,7 +1,5 @@
 #include "node/service/access/retry.h"
 
-#include "node/base/clock.h"
-#include "node/service/access/loss_reports.h"
 #include "node/service/access/readiness.h"
 #include "node/service/context.h"
 #include "node/service/request/query.h"
@@ -63,27 +61,7 @@ int gs_retry_reject_unknown(const struct gs_request *request, const struct gs_co
                             "this attempt was not applied, and the region has no complete result of an earlier one");
 }
 
-/* A client that names a region is of release 0.5 or later. */
-static bool reports_lost_token(const struct gs_request *request) {
-    const char *token = gs_request_find_header(request, "Causal-Token");
-    if (request->service->loss_reports == NULL || token == NULL || request->principal == NULL ||
-        gs_retry_region(request).bytes != NULL) {
-        return true;
-    }
-    const struct gs_loss_sender sender = {.subject = request->principal->subject,
-                                          .address = gs_slice_make(&request->client, sizeof request->client),
-                                          .token = gs_text_slice(token),
-                                          .is_player = request->principal->player};
-    return gs_loss_reports_take(request->service->loss_reports, &sender, gs_mono_ms());
-}
-
 void gs_retry_correct_fault(struct gs_request *request) {
-    if (request->fault.problem.code == GS_ETOKENLOST && !reports_lost_token(request)) {
-        request->fault.has_lag = true;
-        (void)gs_problem_set(&request->fault.problem, GS_ENOTCAUGHTUP, "Causal-Token",
-                             "this region will never catch up, because the token covers events that were lost: read "
-                             "your states again, and continue with causalToken or without a token");
-    }
     const struct gs_fault_info info = gs_fault_info(request->fault.problem.code);
     if (request->is_applied && info.status == 503 && request->fault.problem.code != GS_ESHUTDOWN) {
         (void)gs_problem_set(&request->fault.problem, GS_EUNCERTAIN, NULL,

@@ -26,8 +26,7 @@ int gs_retry_reject_unknown(const struct gs_request *request, const struct gs_co
 int gs_retry_reject_lost_token(const struct gs_request *request, struct gs_fault *fault);
 
 /* If the request failed with a 503 after its write was applied, changes the error to GS_EUNCERTAIN, so that the client
- * does not assume that nothing was written. GS_ESHUTDOWN stays unchanged. A repeated GS_ETOKENLOST can become
- * GS_ENOTCAUGHTUP (loss_reports.h), so call this once for each response. */
+ * does not assume that nothing was written. GS_ESHUTDOWN stays unchanged. */
 void gs_retry_correct_fault(struct gs_request *request);
 
 #endif

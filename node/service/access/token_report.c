@@ -2,11 +2,8 @@
 
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
-#include "node/service/access/caller.h"
 #include "node/service/access/provider.h"
 #include "node/service/context.h"
-
-#include <string.h>
 
 static void warn_of_audience(struct gs_token_reports *reports) {
     if (!atomic_load_explicit(&reports->has_warned_of_audience, memory_order_relaxed) &&
@@ -14,22 +11,6 @@ static void warn_of_audience(struct gs_token_reports *reports) {
         gs_log(GS_LOG_WARNING, "audience_unchecked",
                "a token with the claim \"aud\" was accepted, but GS_JWT_AUDIENCE is not set: tokens for other services "
                "that share the key are valid here too; set GS_JWT_AUDIENCE");
-    }
-}
-
-void gs_token_report_denial(const struct gs_request *request) {
-    if (!request->service->auth_off || request->response.status != 403 || request->credentials == NULL ||
-        request->principal == NULL || !request->principal->player) {
-        return;
-    }
-    const struct gs_slice token = gs_request_token(request);
-    const size_t length = strlen(GS_PLAYER_PREFIX);
-    if ((token.length < length || memcmp(token.bytes, GS_PLAYER_PREFIX, length) != 0) &&
-        !atomic_exchange(&request->service->token_reports.has_warned_of_player, true)) {
-        gs_log(GS_LOG_WARNING, "dev_player_denied",
-               "request %s got 403, because a JWT without scopes is a player's; if it should be an administrator's, "
-               "set GS_DEV_PLAYERS=off",
-               request->id);
     }
 }
 

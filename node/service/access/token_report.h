@@ -16,7 +16,7 @@ enum { GS_TOKEN_LOG_PAUSE_MS = 1000 }; /* the minimum time between two log lines
 struct gs_token_reports {
     _Atomic uint64_t rejected[GS_FLAW_COUNT];
     _Atomic uint64_t next_line_ms[GS_FLAW_COUNT]; /* the monotonic time at which each reason may be logged again */
-    atomic_bool has_warned_of_audience, has_warned_of_player;
+    atomic_bool has_warned_of_audience;
 };
 
 /* Reports the verification of `token` in the metrics and the process log. `error` and `outcome` are the results of
@@ -24,8 +24,5 @@ struct gs_token_reports {
  * GS_ENOMEM. */
 int gs_token_report(const struct gs_request *request, struct gs_slice token, int error,
                     const struct gs_jwt_outcome *outcome, struct gs_fault *fault);
-
-/* Call when a request has failed. Logs once that a development node has denied something to a JWT without scopes. */
-void gs_token_report_denial(const struct gs_request *request);
 
 #endif

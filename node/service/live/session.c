@@ -123,7 +123,7 @@ static int join_as_player(struct gs_session *session, struct gs_slice subject, s
     }
     const int error = gs_player_claim(sessions->service->player_quotas, subject, GS_PLAYER_SOCKET,
                                       sessions->config.limit, &session->claim, &fault->problem);
-    if ((surplus != NULL || error == GS_ERATE) && !sessions->service->replaces_any_socket) {
+    if (surplus != NULL || error == GS_ERATE) {
         gs_player_sockets_probe(&session->socket, sessions->config.wake);
     }
     return error;

@@ -19,7 +19,7 @@ from support.waits import wait_for
 
 PROGRAM, *LIBRARIES = sys.argv[1:]
 FILE = Path(__file__).resolve().parents[3] / "deploy/production.env"
-SETTINGS = dict(re.findall(r"(?m)^(GS_(?:SUSPEND_AFTER|FENCE_AFTER|REPORT_LOST_TOKENS|AWAIT_PEER))=(.*)",
+SETTINGS = dict(re.findall(r"(?m)^(GS_(?:SUSPEND_AFTER|FENCE_AFTER|AWAIT_PEER))=(.*)",
                            FILE.read_text()))
 FAILOVER_SECONDS = 5  # beyond the period; the simulator's check `failover` enforces this limit
 

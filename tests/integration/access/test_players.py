@@ -527,19 +527,6 @@ class Limits(Base):
             tabs[0].receive()
         self.assertEqual(closed.exception.args, (4002, "replaced"))
 
-    def test_without_probes_the_ninth_websocket_always_opens(self) -> None:
-        self.node.stop()
-        self.node.extra["GS_PLAYER_SOCKET_PROBES"] = "off"
-        self.addCleanup(self.node.extra.clear)
-        self.node.start()
-        tabs = [self.connect(ADA) for _ in range(8)]
-        for _ in range(12):
-            for socket in tabs:
-                self.assertEqual(socket.call("POST", "/state/read", {"aggregates": []})["status"], 200)
-            tabs.append(self.connect(ADA))
-            self.assertIsInstance(tabs[-1], WebSocket)
-            self.assertRaisesRegex(Closed, "4002", tabs.pop(0).receive)
-
     def test_tickets(self):
         def ask(sub, number):
             return self.node.call("POST", "/stream/ticket", bearer=player(sub, jti=str(number)))

@@ -89,9 +89,9 @@ class Encodings(unittest.TestCase):
                         JWT_SECRET_FILE=self.node.extra["JWT_SECRET_FILE"])
         self.addCleanup(other.close)
         for setting, text in self.texts.items():
-            if setting == "JWT_SECRET_FILE":
-                continue  # a secret may be any bytes
             for data, name in foreign(text if setting != "JWT_KEYS_FILE" else " " + text):
+                if (setting, name) == ("JWT_SECRET_FILE", "Latin-1"):
+                    continue  # a secret may be arbitrary bytes
                 done = other.run("serve", **{**other["eu-west"].environment(), setting: self.save("foreign", data)})
                 self.assertNotEqual(done.returncode, 0)
                 self.assertRegex(done.stderr, f"foreign.*{name}", setting)
@@ -102,17 +102,6 @@ class Encodings(unittest.TestCase):
         path = self.save("binary", b"\xff\xfe" + bytes(range(128, 160)))
         done = self.cluster.run("token", "--subject", "a", "--secret-file", path)
         self.assertEqual((done.returncode, done.stderr), (0, ""))
-
-    def test_tokens_of_version_0_2_stay_valid(self):
-        """That version signs with the bytes of the secret's file, whatever its encoding."""
-        self.assertEqual(self.node.call("GET", "/cluster", bearer=token(secret=MARK + SECRET)).status, 200)
-        path = self.save("wide", SECRET.encode("UTF-16LE"))
-        with Cluster(PROGRAM, ("eu-west",), JWT_SECRET=None, JWT_SECRET_FILE=path) as other:
-            minted = other.run("token", "--subject", "a", "--scopes", "admin", "--secret-file", path)
-            for bearer in (minted.stdout.strip(), token(secret=SECRET.encode("UTF-16LE").decode())):
-                self.assertEqual(other["eu-west"].call("GET", "/cluster", bearer=bearer).status, 200)
-            self.assertIn("UTF-16LE", minted.stderr)
-            self.assertIn("UTF-16LE", other["eu-west"].log())
 
     def test_files_of_commands(self):
         trace = "".join(json.dumps({"aggregateType": "traced", "aggregateId": name, "eventType": "e", "ops": [
@@ -134,17 +123,16 @@ class Encodings(unittest.TestCase):
         self.assertEqual(self.node.call("GET", "/cluster", bearer=minted).status, 200)
 
     def test_line_endings(self):
-        files = {name: self.save("cr-" + name, (("# first\n" if name in LISTS else "\n") + " " + text + " \n")
+        files = {name: self.save("cr-" + name, (f"# first\n {text} \n" if name in LISTS else text + "\n")
                                  .replace("\n", "\r").encode())
                  for name, text in self.texts.items() if name != "JWT_SECRET_FILE"}
-        files["JWT_DENY_FILE"] = self.save("mixed", f'# ids\r a\rb\r\n{MARK}c\nd\r 99999999999\n"e"\n'.encode())
+        files["JWT_DENY_FILE"] = self.save("mixed", f"# ids\r a\rb\r\n{MARK}c\nd 99999999999\n".encode())
         with Cluster(PROGRAM, ("eu-west",), **files) as other:
             node = other["eu-west"]
             self.assertEqual([node.call("GET", "/cluster", bearer=token(jti=jti)).status
                               for jti in (*"abcd", "99999999999")], [401] * 4 + [200])
             second = token(secret="k" * 32, header={"alg": "HS256", "kid": "second"})
             self.assertEqual(node.call("GET", "/cluster", bearer=second).status, 200)
-            self.assertIn("line 6: the token id is enclosed in quotes", node.log())
         path = self.save("appended", b"# ids\n" + "stolen\r\n".encode("UTF-16LE"))
         self.assertRegex(self.cluster.run("token", "revoke", "--jti", "a", "--deny-file", path).stderr,
                          "line 2.*UTF-16")
@@ -153,8 +141,9 @@ class Encodings(unittest.TestCase):
         def status(text):
             return self.cluster.run("status", "--url", self.url, "--token-file", self.save("bearer", windows(text)))
 
-        self.assertEqual(status(f"\n {token()} \n\n").returncode, 0)
-        self.assertIn("bearer is enclosed in quotes", status(f'"{token()}" \n').stderr)
+        self.assertEqual(status(f"{token()}\n\n").returncode, 0)
+        self.assertIn("bearer ends with a space", status(f"{token()} \n").stderr)
+        self.assertIn("bearer is enclosed in quotes", status(f'"{token()}"\n').stderr)
         self.assertIn("bearer has more than one line", status(f"{token()[:40]}\n{token()[40:]}\n").stderr)
 
     def test_a_json_error_names_its_line(self):
@@ -165,72 +154,6 @@ class Encodings(unittest.TestCase):
             done = self.cluster.run("schema", "apply", folder, "--url", self.url, "--token-file",
                                     self.cluster.token_file)
             self.assertRegex(done.stderr, r"a.json is not valid JSON: .* \(line 3, column 9\)")
-
-    def test_stray_characters_in_settings(self):
-        claims = {"GS_JWKS_ISSUER": "issuer", "GS_JWKS_AUDIENCE": "game"}
-        settings = {**self.node.environment(), "JWT_JWKS_FILE": "keys", **claims}
-        for name, value in claims.items():
-            for form, reason in (("\r{}", "carriage return"), ("{} ", "space"), ('"{}"', "quotes"), ("'{}'", "quotes")):
-                done = self.cluster.run("serve", **{**settings, name: form.format(value)})
-                self.assertEqual(done.returncode, 2)
-                self.assertRegex(done.stderr, f"{name}: .*{reason}")
-        self.assertNotIn("stray_characters", self.node.log())
-
-    def test_both_spellings_of_the_issuer_and_the_audience(self):
-        with Cluster(PROGRAM, ("eu-west",), start=False) as other:
-            node = other["eu-west"]
-            for form in ('"{}"', "{} ", "{}\r", "\u201c{}\u201d \r"):
-                issuer, audience = form.format("login"), form.format("game")
-                node.extra.update(GS_JWT_ISSUER=issuer, GS_JWT_AUDIENCE=audience)
-                node.start()
-                self.assertEqual([node.call("GET", "/cluster", bearer=token(iss=iss, aud=aud)).status for iss, aud in (
-                    (issuer, audience), ("login", "game"), (issuer, ["x", "game"]), ("login", "login"),
-                    ("game", "game"), ("\tlogin", "game"), ("", "game"))], [200] * 3 + [401] * 4, form)
-                self.assertRegex(node.log(), "GS_JWT_ISSUER .* with and without those characters")
-                node.stop()
-            node.extra.update(GS_JWT_ISSUER="\r", GS_JWT_AUDIENCE="\r")
-            node.start()
-            self.assertEqual(node.call("GET", "/cluster").status, 200)
-
-    def test_settings_from_a_file_with_crlf_endings(self):
-        with Cluster(PROGRAM, ("eu-west",), start=False) as other:
-            node = other["eu-west"]
-            plain = {**node.environment(), "JWT_SECRET": SECRET, "GS_JWT_AUDIENCE": "game", "GS_JWT_ISSUER": "login",
-                     "GS_CORS_ORIGINS": "https://a.example\r,https://b.example"}
-            node.extra.update({name: value + "\r" for name, value in plain.items()
-                               if name.startswith(("GS_", "JWT_")) or name.endswith("_ADDR")})
-            node.start()
-            minted = other.run("token", "--subject", "me", "--scopes", "admin", "--issuer", "login", "--audience",
-                               "game\r", JWT_SECRET=SECRET + "\r").stdout.strip()
-            claims = {"iss": "login", "aud": "game"}
-            for bearer in (minted, token(**claims), token(secret=SECRET + "\r", **claims)):
-                response = node.call("GET", "/cluster", bearer=bearer, headers={"Origin": "https://a.example"})
-                self.assertEqual(response.status, 200)
-                self.assertEqual(response.headers["access-control-allow-origin"], "https://a.example")
-            self.assertTrue(os.path.isdir(plain["GS_DATA_DIR"]))
-            node.stop()
-            os.rename(plain["GS_DATA_DIR"], plain["GS_DATA_DIR"] + "\r")  # as an earlier release named it
-            node.start()
-            self.assertFalse(os.path.exists(plain["GS_DATA_DIR"]))
-
-    def test_stray_characters_that_leave_a_working_node_are_only_reported(self):
-        settings = {MARK + "GS_HTTP_LOG": "x", "REDIS_URL ": "x", "GS_JWKS_SCOPE_PREFIX": '""',
-                    "JWT_JWKS_URL": f"{self.url}/keys", "GS_JWKS_ISSUER": "issuer", "GS_JWKS_AUDIENCE": "game"}
-        with Cluster(PROGRAM, ("eu-west",), **settings) as other:
-            node = other["eu-west"]
-            self.assertEqual(node.call("GET", "/cluster").status, 200)
-            for words in ("ignores a variable GS_HTTP_LOG", "ignores a variable REDIS_URL", "SCOPE_PREFIX is enclosed"):
-                self.assertRegex(node.log(), "stray_characters.*" + words)
-
-    def test_a_secret_with_stray_characters_keeps_working(self):
-        secret = SECRET + " "
-        for settings in ({"JWT_SECRET": secret},
-                         {"JWT_SECRET": None, "JWT_SECRET_FILE": self.save("spaced", (secret + "\r\n").encode())}):
-            with Cluster(PROGRAM, ("eu-west",), **settings) as other:
-                node = other["eu-west"]
-                self.assertEqual(node.call("GET", "/cluster", bearer=token(secret=secret)).status, 200)
-                self.assertRegex(node.log(), "stray_characters.*ends with a space")
-                self.assertNotIn(SECRET, node.log())
 
     def test_a_token_on_standard_input(self):
         def revoke(data):

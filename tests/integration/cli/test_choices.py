@@ -87,16 +87,10 @@ class Choices(Case):
         self.assertEqual((statuses(), self.patch(assign("/notes", {}))), ([204, 422], 200))
 
     def test_a_jwt_without_scopes_in_development(self) -> None:
-        def statuses() -> list[int]:
-            return [self.patch(assign("/n", 1), bearer=bearer) for bearer in ("player:ada", token("tests", ""))]
-
         self.start()
-        self.assertEqual(self.patch(assign("/n", 1), bearer="player:ada"), 403)
-        self.assertNotIn("GS_DEV_PLAYERS", (self.home / "log").read_text())
-        self.assertEqual(statuses(), [403, 403])
-        self.logged("dev_player_denied.*GS_DEV_PLAYERS=off")
-        self.start(GS_DEV_PLAYERS="off")
-        self.assertEqual(statuses(), [403, 200])
+        self.assertEqual([self.patch(assign("/n", 1), bearer=bearer) for bearer in ("player:ada", token("tests", ""))],
+                         [403, 403])
+        self.assertEqual(self.patch(assign("/n", 1)), 200)
 
     def test_an_edited_check_without_its_hash(self) -> None:
         self.start()

@@ -24,9 +24,7 @@ LOST = "causal_token_lost"
 
 
 def read(node: Any, token: str, wait_ms: int = 0) -> Any:
-    """Naming a region identifies a client of 0.5 or later, which gets the same code for each repetition."""
-    return node.call("GET", ADA, headers={"Causal-Token": token, "Causal-Wait": str(wait_ms),
-                                          "Idempotency-Region": node.region})
+    return node.call("GET", ADA, headers={"Causal-Token": token, "Causal-Wait": str(wait_ms)})
 
 
 def wait_for_code(code: str, node: Any, token: str, wait_ms: int = 0) -> Any:
@@ -62,44 +60,35 @@ class LostTokens(unittest.TestCase):
 
         problem = wait_for_code(LOST, eu, token)
         self.assertEqual((problem["status"], problem["field"]), (409, "Causal-Token"))
+        self.assertTrue(problem["detail"].endswith("original Idempotency-Key and Idempotency-Region"), problem)
         final = eu.state(f"gs.origin/{origin.hex()}")["closed"]
         self.assertEqual(heads_of(problem["causalToken"]), {**heads_of(token), origin: final})
         self.assertEqual(read(eu, problem["causalToken"]).json["state"], {"n": 1})
 
         lost = {"Causal-Token": token, "Causal-Wait": "10000"}
         for subject, key in (("plain", {}), ("keyed", {"Idempotency-Key": "new"})):
-            for code in (LOST, "not_caught_up", "not_caught_up"):
+            for _ in range(3):
                 rejected = eu.call("PATCH", ADA, ADD, {**lost, **key}, bearer=token_for(subject)).json
-                self.assertEqual((rejected["code"], rejected["causalToken"]), (code, problem["causalToken"]))
+                self.assertEqual((rejected["code"], rejected["causalToken"]), (LOST, problem["causalToken"]))
         player = token_for("ada", "player")
-        for code in (LOST, "not_caught_up"):
+        for _ in range(2):
             rejected = eu.call("GET", ADA, None, lost, bearer=player).json
-            self.assertEqual((rejected["code"], rejected["causalToken"]), (code, problem["causalToken"]))
+            self.assertEqual((rejected["code"], rejected["causalToken"]), (LOST, problem["causalToken"]))
         retry = eu.call("PATCH", ADA, ADD, {**lost, "Idempotency-Key": "first"})
         self.assertEqual((retry.status, retry.headers["idempotency-replayed"]), (200, "true"))
         with WebSocket(eu.http_port) as socket:
-            for code in (LOST, "not_caught_up"):
+            for _ in range(2):
                 rejected = socket.call("GET", ADA, None, lost)["body"]
-                self.assertEqual((rejected["code"], rejected["causalToken"]), (code, problem["causalToken"]))
+                self.assertEqual((rejected["code"], rejected["causalToken"]), (LOST, problem["causalToken"]))
             socket.subscribe("q", "player/ada", since=cursor)
             self.assertEqual(socket.receive(), {"reset": {"id": "q", "reason": "history_gone"}})
         stream = eu.call("GET", "/events?since=now", headers={**lost, "Accept": "text/event-stream"})
-        self.assertEqual((stream.status, stream.json["code"]), (409, "not_caught_up"))
+        self.assertEqual((stream.status, stream.json["code"]), (409, LOST))
         self.assertEqual(read(eu, token).json["code"], LOST)
         self.assertEqual(eu.call("GET", f"/events?since={cursor}").json["code"], "gone")
         put = eu.call("PUT", ADA, {"n": 9}, {"Base-Version": write.headers["etag"]}).json
         self.assertEqual((put["code"], put["field"]), ("gone", "Base-Version"))
         self.assertEqual(eu.state("player/ada"), {"n": 1})
-
-    def test_a_setting_reports_the_loss_to_every_repetition(self) -> None:
-        cluster = self.start(EU, US, GS_REPORT_LOST_TOKENS="on")
-        eu, token = cluster[EU], self.lose_a_write(cluster).headers["causal-token"]
-        cluster[US].kill()
-        self.assertEqual(eu.call("POST", f"/peers/{US}/retire", {}).status, 200)
-        detail = wait_for_code(LOST, eu, token)["detail"]
-        self.assertTrue(detail.endswith("original Idempotency-Key and Idempotency-Region"), detail)
-        for _ in range(3):
-            self.assertEqual(eu.call("GET", ADA, None, {"Causal-Token": token}).json["code"], LOST)
 
     def test_a_retired_region_sends_clients_elsewhere(self) -> None:
         cluster = self.start(EU, US)

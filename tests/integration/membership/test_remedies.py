@@ -43,8 +43,7 @@ class Suspension(unittest.TestCase):
 
     def setUp(self) -> None:
         server = self.enterContext(Postgres())
-        self.cluster = self.enterContext(Cluster(PROGRAM, network=Network(), start=False, GS_SUSPEND_AFTER="5000",
-                                                 GS_REPORT_LOST_TOKENS="on"))
+        self.cluster = self.enterContext(Cluster(PROGRAM, network=Network(), start=False, GS_SUSPEND_AFTER="5000"))
         self.lost, *self.others = self.cluster
         self.lost.extra["DATABASE_URL"] = server.create("lost")
         self.cluster.start()

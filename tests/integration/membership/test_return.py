@@ -359,7 +359,7 @@ class Return(ReturnCase):
         def history(node: Node) -> list[Any]:
             return [(item["eventId"], item["ops"]) for item in read(node, "/events/box/ada")["events"]]
 
-        self.start(GS_REPORT_LOST_TOKENS="on")
+        self.start()
         succeed(self.ap.call("PUT", "/actions/claim", {"source": CLAIM}))
         put_schema(self.ap, "box", {"check": NAME_ENTRY, "access": {"read": ["id"]}})
         self.cluster.wait_converged()
@@ -426,7 +426,7 @@ class Return(ReturnCase):
         self.assertEqual(entries(self.eu, "/mail&limit=2")["entries"], mail["entries"])
 
     def test_a_write_whose_retry_was_rejected_is_lost(self) -> None:
-        self.start(GS_REPORT_LOST_TOKENS="on")
+        self.start()
         self.network.isolate(self.ap.region)
         tokens = {name: self.ap.write("seat/" + name, X, expectedVersion=0,
                                       headers={"Idempotency-Key": name}).headers["causal-token"]

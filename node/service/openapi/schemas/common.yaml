@@ -91,7 +91,7 @@ Problem:
           additionalProperties: {$ref: "#/components/schemas/Count"}
     causalToken:
       type: string
-      description: A token that covers all events of the request's causal token except the lost ones. Returned with 409 `causal_token_lost`, and with `not_caught_up` if the client has sent that token before.
+      description: A token that covers all events of the request's causal token except the lost ones. Returned with 409 `causal_token_lost`.
     rights:
       type: object
       description: >-
