@@ -24,37 +24,10 @@ static void strip_incarnation(const char *name, char *ret_region, size_t size) {
     snprintf(ret_region, size, "%.*s", (int)strcspn(name, "~"), name);
 }
 
-/* The id of the origin that a node without ids (before 0.2) calls by the plain name of a region: that region's newest
- * incarnation known to the node. It is one that `other` reports, unless the node lists that one as an earlier one. If
- * several remain, the node lacks some of them whichever is chosen, and an earlier one is the more likely. */
-static void infer_id(const struct gs_region_view *region, const struct gs_region_view *other, const char *name,
-                     char *ret_id, size_t size) {
-    struct gs_slice origins = gs_region_member(other, "origins");
-    struct gs_reader reader;
-    gs_reader_init(&reader, origins.bytes, origins.length);
-    uint32_t count = gs_value_kind(origins) == GS_KIND_MAP ? gs_read_map(&reader, ENTRIES_MAX) : 0;
-    for (; count > 0 && reader.error == 0; count--) {
-        char shown[72], of[72], id[GS_ORIGIN_ID_SIZE], earlier[80];
-        read_text(gs_skip_value(&reader), shown, sizeof shown);
-        read_text(gs_skip_value(&reader), id, sizeof id);
-        strip_incarnation(shown, of, sizeof of);
-        snprintf(earlier, sizeof earlier, "%s~%.*s", of, ABBREVIATED, id);
-        if (strcmp(of, name) == 0 && gs_map_get(gs_region_member(region, "vector"), earlier).length == 0 &&
-            (ret_id[0] == '\0' || strcmp(shown, name) != 0)) {
-            snprintf(ret_id, size, "%s", id);
-        }
-    }
-}
-
 /* Resolves a name in a node's vectors to an origin id. The node names an unknown origin by a prefix of its id. */
-static void read_id(const struct gs_convergence *convergence, const struct gs_region_view *region, const char *name,
-                    char *ret_id, size_t size) {
-    struct gs_slice origins = gs_region_member(region, "origins");
+static void read_id(const struct gs_region_view *region, const char *name, char *ret_id, size_t size) {
     const char *mark = strrchr(name, '~');
-    read_text(gs_map_get(origins, name), ret_id, size);
-    for (uint32_t i = 0; origins.length == 0 && mark == NULL && i < convergence->count; i++) {
-        infer_id(region, &convergence->regions[i], name, ret_id, size);
-    }
+    read_text(gs_map_get(gs_region_member(region, "origins"), name), ret_id, size);
     if (ret_id[0] == '\0') {
         bool abbreviated = mark != NULL && strlen(mark + 1) == ABBREVIATED;
         snprintf(ret_id, size, "%s", abbreviated ? mark + 1 : name);
@@ -67,11 +40,9 @@ static bool is_same(const char *a, const char *b) {
     return abbreviated ? strncmp(a, b, length) == 0 : strcmp(a, b) == 0;
 }
 
-typedef int (*entry_fn)(void *context, const struct gs_region_view *source, const char *id, const char *name,
-                        uint64_t seq);
+typedef int (*entry_fn)(void *context, const char *id, const char *name, uint64_t seq);
 
-static int visit(const struct gs_convergence *convergence, const struct gs_region_view *region, struct gs_slice vector,
-                 entry_fn each, void *context) {
+static int visit(const struct gs_region_view *region, struct gs_slice vector, entry_fn each, void *context) {
     struct gs_reader reader;
     int error = 0;
     gs_reader_init(&reader, vector.bytes, vector.length);
@@ -82,15 +53,14 @@ static int visit(const struct gs_convergence *convergence, const struct gs_regio
         uint64_t seq = gs_read_uint(&reader);
         if (reader.error == 0) {
             snprintf(name, sizeof name, "%.*s", (int)key.length, (const char *)key.bytes);
-            read_id(convergence, region, name, id, sizeof id);
-            error = each(context, region, id, name, seq);
+            read_id(region, name, id, sizeof id);
+            error = each(context, id, name, seq);
         }
     }
     return error;
 }
 
-static int raise_target(void *context, const struct gs_region_view *source, const char *id, const char *name,
-                        uint64_t seq) {
+static int raise_target(void *context, const char *id, const char *name, uint64_t seq) {
     struct gs_convergence *convergence = context;
     for (uint32_t i = 0; i < convergence->target_count; i++) {
         struct gs_convergence_target *entry = &convergence->target[i];
@@ -99,7 +69,6 @@ static int raise_target(void *context, const struct gs_region_view *source, cons
             if (strlen(id) > strlen(entry->id)) {
                 snprintf(entry->id, sizeof entry->id, "%s", id);
                 snprintf(entry->name, sizeof entry->name, "%s", name);
-                entry->source = source;
             }
             return 0;
         }
@@ -110,7 +79,6 @@ static int raise_target(void *context, const struct gs_region_view *source, cons
     }
     struct gs_convergence_target *entry = &convergence->target[convergence->target_count++];
     entry->seq = seq;
-    entry->source = source;
     snprintf(entry->id, sizeof entry->id, "%s", id);
     snprintf(entry->name, sizeof entry->name, "%s", name);
     return 0;
@@ -157,14 +125,14 @@ int gs_convergence_begin(struct gs_convergence *convergence, struct gs_region_vi
     const struct gs_region_view *speaker = find_speaker(convergence);
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         if (regions[i].error == 0 && !is_retired(&regions[i])) {
-            error = visit(convergence, &regions[i], gs_region_member(&regions[i], "vector"), raise_target, convergence);
+            error = visit(&regions[i], gs_region_member(&regions[i], "vector"), raise_target, convergence);
         }
     }
     struct gs_items peers = list_peers(speaker);
     while (error == 0 && gs_items_next(&peers)) {
         const struct gs_slice peer = peers.value;
         if (!gs_item_is_true(gs_map_get(peer, "retired"))) {
-            error = visit(convergence, speaker, gs_map_get(peer, "vector"), raise_target, convergence);
+            error = visit(speaker, gs_map_get(peer, "vector"), raise_target, convergence);
         }
     }
     return error;
@@ -181,10 +149,8 @@ struct search {
     uint64_t seq;
 };
 
-static int look_for(void *context, const struct gs_region_view *source, const char *id, const char *name,
-                    uint64_t seq) {
+static int look_for(void *context, const char *id, const char *name, uint64_t seq) {
     struct search *search = context;
-    (void)source;
     (void)name;
     search->seq = is_same(search->id, id) && seq > search->seq ? seq : search->seq;
     return 0;
@@ -227,7 +193,7 @@ static void compare(struct gs_convergence *convergence, const struct gs_region_v
     for (uint32_t i = 0; i < convergence->target_count; i++) {
         const struct gs_convergence_target *entry = &convergence->target[i];
         struct search search = {.id = entry->id};
-        (void)visit(convergence, region, vector, look_for, &search);
+        (void)visit(region, vector, look_for, &search);
         if (search.seq >= entry->seq || is_closed(region, entry->id)) {
             continue;
         }
@@ -285,12 +251,6 @@ static bool poll_regions(struct gs_convergence *convergence) {
     char name[72];
     convergence->converged = true;
     convergence->lack_count = convergence->parties = 0;
-    for (uint32_t i = 0; i < convergence->target_count; i++) {
-        struct gs_convergence_target *entry = &convergence->target[i];
-        if (strcmp(entry->id, entry->name) == 0) { /* no region knew its id at first */
-            read_id(convergence, entry->source, entry->name, entry->id, sizeof entry->id);
-        }
-    }
     for (uint32_t i = 0; i < convergence->count; i++) {
         const struct gs_region_view *region = &convergence->regions[i];
         uint32_t before = convergence->lack_count;

@@ -9,8 +9,7 @@
  * The check covers either the given regions, or one region and the vectors that its peers have reported to it. Such
  * reports also show what an unreachable region lacks. Retired regions are excluded.
  *
- * Origins are compared by id, because nodes assign a region's name to its next incarnation at different times. A node
- * older than 0.2 reports no ids, so its names are translated with the ids from the other nodes. */
+ * Origins are compared by id, because nodes assign a region's name to its next incarnation at different times. */
 #ifndef GS_NODE_CLI_CONVERGENCE_H
 #define GS_NODE_CLI_CONVERGENCE_H
 
@@ -33,7 +32,6 @@ struct gs_lack {
 struct gs_convergence_target {
     char id[GS_ORIGIN_ID_SIZE];
     char name[72];
-    const struct gs_region_view *source; /* the region that reported this origin under `name` */
     uint64_t seq;
 };
 

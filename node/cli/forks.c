@@ -137,16 +137,15 @@ static void write_member(const char *name, const char *text, struct gs_buffer *o
     }
 }
 
-/* One call; the answer is printed, as JSON if that is wanted. If an older node rejects a parameter of `path`,
- * `older_path` is used instead, unless it is NULL. */
-static int call(struct gs_shards *shards, const char *method, const char *path, const char *older_path,
-                const struct gs_buffer *body, bool json, void (*print)(struct gs_slice)) {
+/* One call; the answer is printed, as JSON if that is wanted. */
+static int call(struct gs_shards *shards, const char *method, const char *path, const struct gs_buffer *body, bool json,
+                void (*print)(struct gs_slice)) {
     struct gs_cli_client client = {.shards = shards, .reports_body = true, .accepts_text = true};
     int status = gs_shards_select_one(shards);
-    if (status == 0 && gs_cli_send(&client, method, body, "%s", path) == 400 && older_path != NULL) {
-        (void)gs_cli_send(&client, method, body, "%s", older_path);
+    if (status == 0) {
+        (void)gs_cli_send(&client, method, body, "%s", path);
+        status = gs_cli_check(&client);
     }
-    status = status != 0 ? status : gs_cli_check(&client);
     if (status == 0 && json) {
         gs_print("%.*s\n", (int)client.answer.body.length, (const char *)client.answer.body.bytes);
     } else if (status == 0 && client.json.length == 0) {
@@ -182,7 +181,7 @@ static int decide(struct gs_shards *shards, const char *origin, const struct cho
     write_member("keep", choice->keep, &body);
     write_member("importer", choice->importer, &body);
     gs_buffer_text(&body, "}");
-    int status = call(shards, "POST", path, NULL, &body, json, print_decided);
+    int status = call(shards, "POST", path, &body, json, print_decided);
     gs_buffer_close(&body);
     return status;
 }
@@ -207,17 +206,11 @@ static int list(struct gs_shards *shards, const struct search *search, bool json
     add_parameter("aggregateType", search->type, &path);
     add_parameter("aggregateId", search->id, &path);
     add_parameter("offset", search->offset, &path);
-    char *older_path = all_regions || json || path.failed != 0 ? NULL : calloc(1, path.length + 1);
-    if (older_path != NULL) {
-        memcpy(older_path, path.bytes, path.length); /* The path has no terminator yet. */
-    }
     add_parameter("allRegions", all_regions || !json ? "true" : NULL, &path);
     gs_buffer_byte(&path, 0);
-    const int status = path.failed != 0
-                           ? gs_cli_fail("forks", "out of memory")
-                           : call(shards, "GET", (const char *)path.bytes, older_path, NULL, json, print_all);
+    const int status = path.failed != 0 ? gs_cli_fail("forks", "out of memory")
+                                        : call(shards, "GET", (const char *)path.bytes, NULL, json, print_all);
     gs_buffer_close(&path);
-    free(older_path);
     return status;
 }
 

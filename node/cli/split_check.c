@@ -201,12 +201,10 @@ static bool examine_timer(struct check *check, struct gs_slice timer) {
     return true;
 }
 
-/* A release before 0.4 has no timers. */
 static int examine_timers(struct check *check) {
     const long code = gs_cli_send(&check->other, "GET", NULL, "/timers?limit=1");
     check->lacks_timers = check->lacks_timers || code == 403;
-    return code == 403 || code == 404 ? 0
-                                      : visit_pages(check, "/timers?", "items", check->events_per_shard, examine_timer);
+    return code == 403 ? 0 : visit_pages(check, "/timers?", "items", check->events_per_shard, examine_timer);
 }
 
 static bool is_successor(const struct check *check, uint32_t index) {

@@ -77,7 +77,7 @@ process_tests = [
   ['database_locks', files('storage/test_database_locks.py'), [], 240],
   ['hanging_store', files('storage/test_hanging_store.py'), [fail_fsync], 180],
   ['shard_commands', files('shards/test_shard_commands.py'), [], 600],
-  ['status_versions', files('compatibility/test_status_versions.py'), [], 120],
+  ['status_origins', files('cli/test_status_origins.py'), [], 120],
   ['growth', files('compatibility/test_growth.py'), [], 600],
   ['partition', files('replication/test_partition.py'), [], 300],
   ['members', files('membership/test_members.py'), [], 240],
@@ -325,7 +325,6 @@ release_tests = {
     ['programs_clients', programs_script, [build_root, 'Previous.test_clients']],
   ],
   'older': [
-    ['admission_rejected', files('compatibility/test_admission.py'), [build_root, 'Rejected']],
     ['upgrade_from_older', upgrade_script, [build_root, 'FromOlder']],
     ['foreign_directory_upgrade_0_7', files('storage/test_foreign_directory.py'), ['Release07']],
     ['restorations_upgrade_0_7', files('compatibility/test_restorations.py'), [build_root, 'Release07']],

@@ -88,11 +88,10 @@ class Report(unittest.TestCase):
         self.assertEqual(len(json.loads(self.command("--dry-run", "--json"))["aggregates"][0]["differences"]), 15)
 
     def test_very_many_places(self) -> None:
-        """The command of release 0.6 parses at most 262,144 values, of which a place takes 9."""
         events = [self.write(kind, **{f"p{number}": [assign("/x", {f"s{slot}": value for slot in range(500)})]})
                   for value, kind in enumerate((self.name, "played")) for number in range(60)]
         cut = self.post("/rollback/consequences", {"events": [each["eventId"] for each in events[:60]]})
-        self.assertLess(9 * len(cut["uncertain"]), 262_000)
+        self.assertEqual(len(cut["uncertain"]), 25_000)
         whole = json.loads(self.command("--dry-run", "--follow", "--json"))
         self.assertEqual(len(whole["uncertain"]), len(cut["uncertain"]) + cut["uncertainOmitted"])
 

@@ -489,10 +489,7 @@ int gs_schema_apply(struct gs_schema_session *session) {
 }
 
 static int read_history(struct gs_schema_session *session, struct gs_buffer *history) {
-    const bool is_ok = gs_revision_read_history(&session->client, history) && history->length > 0;
-    return is_ok || session->client.answer.status != 404
-               ? status_of(session, is_ok)
-               : gs_cli_fail("schema", "%s does not support revisions, which require version 0.5", session->client.url);
+    return status_of(session, gs_revision_read_history(&session->client, history) && history->length > 0);
 }
 
 static struct gs_slice current_id(const struct target *target) {

@@ -3,7 +3,6 @@
 #include "node/base/items.h"
 #include "node/cli/backend/schema_location.h"
 #include "node/cli/show.h"
-#include "node/model/action.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -98,7 +97,7 @@ static bool add_item(struct gs_schema_client *client, enum gs_file_kind kind, st
 
 bool gs_schema_client_list(struct gs_schema_client *client, enum gs_file_kind kind, struct gs_schema_folder *stored) {
     if (!call(client, "GET", &(struct gs_schema_file){.kind = kind, .name = ""}, "", (struct gs_slice){0})) {
-        return is_absent(client, kind);
+        return false;
     }
     struct gs_buffer list = client->response;
     bool is_ok = true;
@@ -142,16 +141,8 @@ static bool fail_in_file(struct gs_schema_client *client, const struct gs_schema
         (void)snprintf(path, sizeof path, "%s%s", gs_schema_file_label(file), file->name);
         return fail_with_response(client, path, 0);
     }
-    if (gs_slice_is(field, "/" GS_ONE_KEY_FORM) && gs_slice_is(gs_map_get(file->definition, GS_ONE_KEY_FORM), "\xc3")) {
-        return gs_schema_client_fail(client, "%s does not support " GS_ONE_KEY_FORM ", which requires version 0.8",
-                                     client->url);
-    }
     if (find_file(client->directory, file, field, path)) {
         return fail_with_response(client, path, gs_schema_locate_member(path, field));
-    }
-    if (is_absent(client, file->kind)) {
-        return gs_schema_client_fail(client, "%s: %s does not support actions, which require version 0.4", path,
-                                     client->url);
     }
     (void)snprintf(detail, sizeof detail, "%.*s", (int)text.length, (const char *)text.bytes);
     return gs_schema_locate_lua(client->directory, file, detail, &location)

@@ -26,7 +26,7 @@ static bool check_memory(struct gs_schema_client *client, int error) {
 bool gs_revision_read_history(struct gs_schema_client *client, struct gs_buffer *history) {
     history->length = 0;
     if (!gs_schema_client_send(client, "GET", "/revisions", (struct gs_slice){0})) {
-        return client->answer.status == 403 || client->answer.status == 404;
+        return client->answer.status == 403;
     }
     gs_buffer_append(history, client->response.bytes, client->response.length);
     return check_memory(client, history->failed);
@@ -66,7 +66,7 @@ bool gs_revision_read_stored(struct gs_schema_client *client, struct gs_schema_f
     }
     is_ok = is_ok && gs_revision_read_history(client, &history) &&
             add_tables(client, gs_map_get(gs_contents_of(&history), "tables"), stored);
-    stored->has_revisions = gs_slice_is(gs_map_get(gs_contents_of(&history), "supported"), "\xc3");
+    stored->has_revisions = history.length > 0;
     gs_buffer_close(&history);
     return is_ok;
 }
@@ -317,8 +317,7 @@ bool gs_revision_deploy(struct gs_schema_client *client, const struct gs_deploym
     is_ok = is_ok && (!is_supported ||
                       deploy(client, deployment, gs_revision_current(gs_contents_of(&history)), has_changes, ret_id));
     gs_buffer_close(&history);
-    const bool is_too_old = !is_ok && gs_slice_is(gs_map_text(response_of(client), "code"), "region_too_old");
-    if (deployment->returns_to.length == 0 && (is_too_old || (is_ok && !is_supported))) {
+    if (is_ok && !is_supported) {
         ret_id[0] = '\0';
         return store_singly(client, deployment);
     }

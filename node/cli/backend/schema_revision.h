@@ -31,15 +31,14 @@ bool gs_revision_read_past(struct gs_schema_client *client, struct gs_slice item
 /* Reads the images of the folder's tables. */
 bool gs_revision_read_images(struct gs_schema_client *client, struct gs_schema_folder *folder);
 
-#define GS_REVISION_NEEDS \
-    "version 0.5 in every region, a token without aggregate patterns, and under 1.5 MiB of schemas"
+#define GS_REVISION_NEEDS "a token without aggregate patterns, and under 1.5 MiB of schemas"
 /* Clears `has_revisions` of `stored` if the folder's schemas do not fit into one atomic write. */
 void gs_revision_check_size(const struct gs_schema_folder *folder, struct gs_schema_folder *stored);
-/* For a node without revisions: fails if the folder's actions need its tables. */
+/* For a deployment without a revision: fails if the folder's actions need its tables. */
 bool gs_revision_check_tables(struct gs_schema_client *client, const struct gs_schema_folder *folder);
 
-/* Switches to the folder, unless that would change nothing, and yields the revision's id. While a region runs a release
- * without revisions, it stores the changed files one by one, and yields an empty id. */
+/* Switches to the folder, unless that would change nothing, and yields the revision's id. Without `has_revisions`, it
+ * stores the changed files one by one, and yields an empty id. */
 bool gs_revision_deploy(struct gs_schema_client *client, const struct gs_deployment *deployment,
                         char ret_id[GS_REVISION_ID_SIZE]);
 

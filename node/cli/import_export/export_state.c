@@ -134,37 +134,20 @@ static long ask(struct gs_cli_client *client, const char *path, bool is_first) {
     return client->answer.status;
 }
 
-/* True if the node rejected the request because it is older than release 0.4. */
-static bool lacks_names(const struct gs_http_answer *answer) {
-    char why[GS_PROBLEM_DETAIL_MAX] = "";
-    if (answer->status == 400) {
-        gs_http_answer_refusal(answer, why, sizeof why);
-    }
-    return strstr(why, "usedNames") != NULL; /* its problem has no field */
-}
-
 /* Fetches all pages. */
 static int fetch(struct exporting *exporting) {
     struct gs_cli_client *client = &exporting->client;
     struct gs_buffer path = {0};
     struct gs_slice next = {0};
     int status = 0;
-    bool wants_names = !exporting->values_only;
-    bool repeats = false;
     do {
         path.length = 0;
         gs_buffer_printf(&path, "/state/%s?limit=%d%s%.*s", exporting->type, PAGE, next.length > 0 ? "&cursor=" : "",
                          (int)next.length, next.length > 0 ? (const char *)next.bytes : "");
-        gs_buffer_text(&path, wants_names ? "&usedNames=true" : "");
+        gs_buffer_text(&path, exporting->values_only ? "" : "&usedNames=true");
         gs_buffer_byte(&path, '\0');
-        repeats = false;
         if (path.failed != 0 || ask(client, (const char *)path.bytes, next.length == 0) == 0) {
             status = gs_cli_fail("export-state", "%s", path.failed != 0 ? "out of memory" : client->problem.detail);
-        } else if (wants_names && lacks_names(&client->answer)) {
-            gs_print_to(stderr, "warning: this node is too old to export used `once` names, so players could claim "
-                                "their one-time rewards again after an import\n");
-            wants_names = false;
-            repeats = true;
         } else if (client->answer.status != 200) {
             char why[GS_PROBLEM_DETAIL_MAX];
             gs_http_answer_refusal(&client->answer, why, sizeof why);
@@ -175,7 +158,7 @@ static int fetch(struct exporting *exporting) {
             status = take_items(exporting, client->json);
             next = gs_map_text(client->json, "next");
         }
-    } while (status == 0 && (repeats || next.length > 0));
+    } while (status == 0 && next.length > 0);
     gs_buffer_close(&path);
     return status;
 }

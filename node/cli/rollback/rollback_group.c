@@ -71,15 +71,14 @@ static void write_body(const struct task *task, struct part part, struct gs_buff
 
 /* Returns true for the status 200. A failure that other events would also have stops the shard. */
 static bool post(struct task *task, struct part part, bool is_dry_run) {
-    const struct gs_found_shard *shard = &task->run->found->shards[task->job.shard.index];
-    const bool is_traced = shard->reports_consequences && !task->overtakes;
+    const bool is_traced = !task->overtakes;
     char path[80];
     (void)snprintf(path, sizeof path, "/rollback%s%s%s%s", is_dry_run ? "?dryRun=true" : "",
                    !is_traced   ? ""
                    : is_dry_run ? "&"
                                 : "?",
                    is_traced ? "consequences=false" : "",
-                   is_dry_run && task->run->report.keeps_json && shard->reports_places ? "&differences=all" : "");
+                   is_dry_run && task->run->report.keeps_json ? "&differences=all" : "");
     struct gs_buffer body = {0};
     write_body(task, part, &body);
     const bool is_accepted = gs_bulk_post(&task->job, path, &body);

@@ -190,8 +190,7 @@ static void print_differences(const struct gs_rollback_report *report) {
                  report->omitted_differences);
     }
     if (report->lacks_differences) {
-        gs_print(
-            "The differences are not shown. They need the scope state:read, and a node of release 0.7 or later.\n");
+        gs_print("The differences are not shown. They need the scope state:read.\n");
     }
 }
 

@@ -55,21 +55,12 @@ static int fetch(struct search *search, const char *path, struct gs_slice body) 
 /* This request also fails for a token with aggregate patterns, from which the search hides events. */
 static int check_retention(struct search *search) {
     const struct gs_slice body = gs_characters_of("{\"events\":[]}");
-    int error = fetch(search, "/rollback?dryRun=true&differences=all", body);
-    search->shard->reports_places = error == 0;
-    if (error != 0 && search->connection.answer.status == 400) {
-        search->problem = (struct gs_problem){0};
-        error = fetch(search, "/rollback?dryRun=true", body);
-    }
+    const int error = fetch(search, "/rollback?dryRun=true", body);
     if (error != 0) {
         return error;
     }
     const struct gs_slice gone = gs_map_text(gs_contents_of(&search->response), "goneUntil");
     uint64_t gone_ms = 0;
-    search->shard->reports_consequences = gs_map_get(gs_contents_of(&search->response), "consequences").length > 0;
-    if (search->filter->subject != NULL && !search->shard->reports_consequences) {
-        return gs_problem_set(&search->problem, GS_EUNSUPPORTED, "", "--subject needs a node of release 0.6 or later");
-    }
     if (gone.length > 0 && gs_time_parse(gone, &gone_ms) == 0 && search->filter->since_ms <= gone_ms) {
         search->found->is_incomplete = true;
         gs_cli_fail("rollback", "the history is complete only after %.*s; earlier events may remain in effect",

@@ -70,9 +70,7 @@ struct gs_found_shard {
     struct gs_event_group matches;    /* newest first */
     struct gs_event_group dependents; /* those of each round oldest first */
     struct gs_table aggregates;
-    char last_rollback[80];    /* the id of the newest one before this run, or empty */
-    bool reports_consequences; /* false for a node of release 0.5 */
-    bool reports_places;       /* and differences; false up to release 0.6 */
+    char last_rollback[80]; /* the id of the newest one before this run, or empty */
 };
 
 /* Zero-initialize it, and free it with gs_found_close. It owns all events, lists and groups. */

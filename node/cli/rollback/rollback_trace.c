@@ -23,7 +23,7 @@ static int compare_ids(const void *a, const void *b) {
 }
 
 static void write_body(const struct gs_rollback_options *options, struct gs_found_event *const *events, uint32_t count,
-                       bool wants_all_places, struct gs_buffer *out) {
+                       struct gs_buffer *out) {
     struct id *ids = calloc(count, sizeof *ids);
     if (ids == NULL) {
         out->failed = GS_ENOMEM;
@@ -45,9 +45,7 @@ static void write_body(const struct gs_rollback_options *options, struct gs_foun
     }
     gs_json_end_array(out);
     gs_rollback_write_options(options, options->follows, out);
-    if (wants_all_places) {
-        gs_json_bool(out, "allUncertain", true);
-    }
+    gs_json_bool(out, "allUncertain", true);
     gs_json_end_object(out);
     free(ids);
 }
@@ -72,8 +70,7 @@ static int post(struct trace *trace, const char *path, struct gs_buffer *body) {
 
 static int fetch(struct trace *trace, struct gs_found_event *const *events, uint32_t count) {
     struct gs_buffer body = {0};
-    write_body(trace->run->options, events, count, trace->found->shards[trace->shards->current.index].reports_places,
-               &body);
+    write_body(trace->run->options, events, count, &body);
     return post(trace, "/rollback/consequences", &body);
 }
 
@@ -208,17 +205,10 @@ int gs_rollback_trace(const struct gs_shards *shards, struct gs_found_events *fo
     int error = trace.connection.client != NULL ? 0 : GS_ENOMEM;
     if (run->options->skips_search) {
         error = gs_problem_set(&trace.problem, GS_EUNSUPPORTED, "", "--no-consequences has skipped the search");
-    } else if (error == 0 && !shard->reports_consequences) {
-        error = gs_problem_set(&trace.problem, GS_EUNSUPPORTED, "", "the node runs an earlier release");
     } else if (error == 0) {
         gs_http_client_limit(trace.connection.client, TIMEOUT_S);
         error = trace_slices(&trace, &shard->matches);
         error = error == 0 && run->options->follows ? hold_blocked(&trace, shard) : error;
-        if (!shard->reports_places) {
-            gs_consequence_report_fail(
-                &run->report.consequences,
-                "a node of release 0.6 does not name the places where items can be lost or doubled");
-        }
     }
     gs_buffer_close(&trace.response);
     gs_sender_disconnect(&trace.connection);

@@ -167,17 +167,6 @@ static void write_timer(const struct gs_pending_timer *timer, struct gs_buffer *
     gs_json_end_object(out);
 }
 
-/* The command of release 0.6 fails on a response with more than GS_VALUE_NODES_MAX values. Returns how many places can
- * follow `json` without causing that. */
-static uint32_t count_fitting_places(const struct gs_buffer *json) {
-    enum { PLACE_NODES = 11, LAST_NODES = 20 + GS_CONSEQUENCES_KEPT_TYPES_MAX };
-    size_t nodes = LAST_NODES;
-    for (size_t i = 0; i < json->length; i++) {
-        nodes += strchr("[{,:", json->bytes[i]) != NULL;
-    }
-    return nodes < GS_VALUE_NODES_MAX ? (uint32_t)(GS_VALUE_NODES_MAX - nodes) / PLACE_NODES : 0;
-}
-
 static void write_places(const struct gs_consequences *found, uint32_t limit, struct gs_buffer *out) {
     gs_json_array(out, "uncertain");
     for (uint32_t i = 0; i < found->place_count && i < limit; i++) {
@@ -217,9 +206,10 @@ static void write_unmatched(const struct gs_consequences *found, const struct gs
     }
 }
 
-/* Each list has at most `limit` items. `failure` is NULL, or says why the search ended early. */
+/* The list of places has at most `place_limit` items, and each other list at most `limit`. `failure` is NULL, or says
+ * why the search ended early. */
 static int write_consequences(const struct gs_consequences *found, const struct gs_consequences_goal *goal,
-                              const struct gs_past *past, uint32_t limit, bool fits_places, const char *failure,
+                              const struct gs_past *past, uint32_t limit, uint32_t place_limit, const char *failure,
                               struct gs_buffer *out) {
     gs_json_object(out, NULL);
     const int error = write_types(found, out);
@@ -242,7 +232,7 @@ static int write_consequences(const struct gs_consequences *found, const struct 
     }
     gs_json_end_array(out);
     if (found->place_count > 0) {
-        write_places(found, fits_places ? count_fitting_places(out) : limit, out);
+        write_places(found, place_limit, out);
     }
     if (failure == NULL) {
         write_unmatched(found, goal, out);
@@ -270,7 +260,7 @@ int gs_consequences_trace(const struct gs_past *past, struct gs_consequences_goa
     }
     const char *why = error == 0 ? NULL : failure.code == error ? failure.detail : gs_error_message(error);
     out->length = 0;
-    return write_consequences(found, &goal, past, GS_ROLLBACK_NAMED_MAX, false, why, out);
+    return write_consequences(found, &goal, past, GS_ROLLBACK_NAMED_MAX, GS_ROLLBACK_NAMED_MAX, why, out);
 }
 
 int gs_consequences_extend(struct gs_consequences *found, struct gs_rollback_goal *goal, struct gs_problem *problem) {
@@ -318,6 +308,8 @@ int gs_consequences_write_rules(const struct gs_past *past, const struct gs_read
 }
 
 /* --- POST /rollback/consequences --- */
+
+enum { PLACES_MAX = 25000 /* without `allUncertain` */ };
 
 struct inquiry {
     bool wants_all_places;
@@ -375,8 +367,8 @@ static int search(struct gs_request *request, struct gs_response *response, stru
     if (error == 0 || error == GS_ETOOBIG) {
         const char *failure = error != 0 ? fault->problem.detail : NULL;
         response->status = 200;
-        error = write_consequences(&found, &inquiry->goal, &look.past, UINT32_MAX, !inquiry->wants_all_places, failure,
-                                   &response->body);
+        error = write_consequences(&found, &inquiry->goal, &look.past, UINT32_MAX,
+                                   inquiry->wants_all_places ? UINT32_MAX : PLACES_MAX, failure, &response->body);
         fault->problem = (struct gs_problem){0};
     }
     gs_consequences_close(&found);

@@ -36,7 +36,7 @@ ConsequencesRequest:
     follow: {type: boolean, description: "As in `EventsRollback`."}
     keep: {$ref: "#/components/schemas/KeptEventTypes"}
     keepTimers: {type: boolean, description: "As in `EventsRollback`."}
-    allUncertain: {type: boolean, description: "Lists all `uncertain` places, even if the response then has over 262,144 JSON values."}
+    allUncertain: {type: boolean, description: "Lists all `uncertain` places instead of the first 25,000."}
 EventIdOrOffset:
   description: An event's ID, or a number to add to the last part of the ID before it.
   oneOf: [{type: string}, {type: integer, format: int64, minimum: 1}]

@@ -420,7 +420,7 @@ static int plan_and_write(struct gs_request *request, struct gs_response *respon
 }
 
 static size_t limit_differences(const struct gs_request *request) {
-    enum { DIFFERENCE_BYTES_MAX = GS_VALUE_NODES_MAX }; /* at most half of the nodes that older commands can parse */
+    enum { DIFFERENCE_BYTES_MAX = GS_VALUE_NODES_MAX };
     if (!gs_principal_has(request->principal, GS_SCOPE_STATE_READ)) {
         return 0;
     }

@@ -1,6 +1,6 @@
-"""`globalstate status` during a rolling upgrade from version 0.1, whose nodes name origins but report no ids.
+"""`globalstate status` compares origins by id, because regions rename an incarnation at different times.
 
-usage: test_status_versions.py GLOBALSTATE
+usage: test_status_origins.py GLOBALSTATE
 """
 import contextlib
 import http.server
@@ -39,15 +39,15 @@ def region(*answers):
             server.shutdown()
 
 
-def upgraded(vector, origins=None, closed=()):
+def eu(vector, origins=None, closed=()):
     return {"region": "eu", "vector": vector, "origins": origins or {"eu": EU, "us": US}, "closed": closed, "peers": []}
 
 
-def old(vector):
-    return {"region": "us", "vector": vector, "peers": []}
+def us(vector, origins=None):
+    return {**eu(vector, origins), "region": "us"}
 
 
-class StatusVersions(unittest.TestCase):
+class StatusOrigins(unittest.TestCase):
     def lacking(self, *regions, wait=0):
         """Each region is a list of answers. The result is a set of (region, of, events)."""
         with contextlib.ExitStack() as stack:
@@ -63,27 +63,25 @@ class StatusVersions(unittest.TestCase):
         self.assertEqual(self.lacking([other], [one]), set(expected))
 
     def test_same_incarnations(self):
-        self.check(upgraded({"eu": 2, "us": 1}), old({"eu": 2, "us": 1}))
-        self.check(upgraded({"eu": 5, "us": 1}), old({"eu": 2, "us": 3}), ("us", "eu", 3), ("eu", "us", 2))
+        self.check(eu({"eu": 2, "us": 1}), us({"eu": 2, "us": 1}))
+        self.check(eu({"eu": 5, "us": 1}), us({"eu": 2, "us": 3}), ("us", "eu", 3), ("eu", "us", 2))
 
     def test_new_incarnation(self):
-        new = upgraded({"eu": 2, "eu~e0e0": 7}, {"eu": EU, "eu~e0e0": EU_EARLIER})
-        self.check(new, old({"eu": 2, "eu~e0e0": 7}))
-        self.check(new, old({"eu": 7}), ("us", "eu", 2))
-
-    def test_incarnation_that_only_the_old_node_knows(self):
-        self.check(upgraded({"us": 7}, {"us": US}), old({"us": 2, "us~a5a5": 7}), ("eu", "us", 2))
+        origins = {"eu": EU, "eu~e0e0": EU_EARLIER}
+        new = eu({"eu": 2, "eu~e0e0": 7}, origins)
+        self.check(new, us({"eu": 2, "eu~e0e0": 7}, origins))
+        self.check(new, us({"eu": 7}, {"eu": EU_EARLIER}), ("us", "eu", 2))
 
     def test_closed_incarnation(self):
-        self.check(upgraded({"eu": 2}, closed=[EU_EARLIER]), old({"eu": 2, "eu~e0e0": 7}))
+        self.check(eu({"eu": 2}, closed=[EU_EARLIER]), us({"eu": 2, "eu~e0e0": 7}, {"eu": EU, "eu~e0e0": EU_EARLIER}))
 
     def test_a_response_may_be_larger_and_deeper_than_a_value(self):
         extras = {"large": [0] * 300_000, "deep": json.loads("[" * 20 + "]" * 20)}
-        self.check({**upgraded({"eu": 5}), **extras}, old({"eu": 2}), ("us", "eu", 3))
+        self.check({**eu({"eu": 5}), **extras}, us({"eu": 2}), ("us", "eu", 3))
 
     def test_first_events_arrive_while_it_waits(self):
-        answers = [upgraded({"eu": 2}, {"eu": EU}), upgraded({"eu": 2, "us": 1})]
-        self.assertEqual(self.lacking(answers, [old({"eu": 2, "us": 1})], wait=60), set())
+        answers = [eu({"eu": 2}, {"eu": EU}), eu({"eu": 2, "us": 1})]
+        self.assertEqual(self.lacking(answers, [us({"eu": 2, "us": 1})], wait=60), set())
 
 
 if __name__ == "__main__":
