@@ -20,12 +20,7 @@
 #define MADV_POPULATE_READ 22
 #endif
 
-enum {
-    HEAD_SIZE = 24,
-    LINE_SIZE = 64, /* a line of the filter is one cache line */
-    LINE_REQUESTS = 32,
-    LINE_BITS = 6 /* the bits that a request sets; the false positive rate is about 1 in 1,000 */
-};
+enum { HEAD_SIZE = 24, LINE_SIZE = 64 };
 
 static const char magic[8] = {'g', 's', 'r', 'e', 'q', 0, 0, 1};
 static const uint8_t hash_key[crypto_shorthash_KEYBYTES] = "gs-old-requests";
@@ -63,15 +58,6 @@ static uint64_t read_number(const uint8_t *bytes) {
     uint64_t value;
     memcpy(&value, bytes, sizeof value);
     return le64toh(value);
-}
-
-/* All filter bits of a request are in one line, which its fingerprint selects. */
-static uint64_t find_line(uint64_t lines, uint64_t fingerprint) {
-    return fingerprint % lines * LINE_SIZE;
-}
-
-static uint32_t find_bit(uint64_t fingerprint, int number) {
-    return (uint32_t)((fingerprint * UINT64_C(0x9E3779B97F4A7C15)) >> (9 * number)) % (LINE_SIZE * 8);
 }
 
 /* A failed read of a mapped page raises SIGBUS, unless this call meets it first. Linux before 5.14 lacks the call. */
@@ -175,16 +161,6 @@ int gs_request_run_visit(const struct gs_request_run *run, int (*visit)(void *co
     return error;
 }
 
-static bool passes_filter(const struct gs_request_run *run, uint64_t fingerprint) {
-    const uint8_t *line = run->bytes + HEAD_SIZE + find_line(run->lines, fingerprint);
-    bool passes = true;
-    for (int i = 0; passes && i < LINE_BITS; i++) {
-        const uint32_t bit = find_bit(fingerprint, i);
-        passes = (line[bit / 8] >> (bit % 8) & 1) != 0;
-    }
-    return passes;
-}
-
 /* Completes a run that has its bytes. */
 static bool parse(struct gs_request_run *run, bool verifies) {
     if (run->size < HEAD_SIZE || !load(run, 0, verifies ? run->size : HEAD_SIZE)) {
@@ -199,8 +175,7 @@ static bool parse(struct gs_request_run *run, bool verifies) {
                      HEAD_SIZE + run->lines * LINE_SIZE + run->count * sizeof(struct place) <= run->size;
     for (uint64_t i = 0, previous = 0; verifies && is_intact && i < run->count; i++) {
         const struct place place = read_place(run, i);
-        is_intact = place.fingerprint >= previous && passes_filter(run, place.fingerprint) &&
-                    read_entry(run, place, &(struct gs_slice){0});
+        is_intact = place.fingerprint >= previous && read_entry(run, place, &(struct gs_slice){0});
         previous = place.fingerprint;
     }
     return is_intact;
@@ -273,17 +248,6 @@ static int list_places(struct gs_slice entries, struct gs_buffer *out, uint64_t 
     return error != 0 ? error : out->failed;
 }
 
-static void fill_filter(uint8_t *filter, uint64_t lines, const struct place *places, uint64_t count) {
-    memset(filter, 0, lines * LINE_SIZE);
-    for (uint64_t i = 0; i < count; i++) {
-        uint8_t *line = filter + find_line(lines, places[i].fingerprint);
-        for (int j = 0; j < LINE_BITS; j++) {
-            uint32_t bit = find_bit(places[i].fingerprint, j);
-            line[bit / 8] |= (uint8_t)(1 << bit % 8);
-        }
-    }
-}
-
 int gs_request_run_index(struct gs_slice entries, struct gs_buffer *out, uint64_t *ret_newest_ms) {
     struct gs_buffer list = {.memory = out->memory};
     *ret_newest_ms = 0;
@@ -294,14 +258,14 @@ int gs_request_run_index(struct gs_slice entries, struct gs_buffer *out, uint64_
     }
     struct place *places = (struct place *)list.bytes;
     uint64_t count = list.length / sizeof *places;
-    uint64_t lines = count / LINE_REQUESTS + 1;
-    const uint64_t numbers[] = {htole64(count), htole64(lines)};
+    const uint64_t numbers[] = {htole64(count), htole64(1)};
+    uint8_t line[LINE_SIZE];
+    memset(line, 0xff, sizeof line);
     gs_buffer_append(out, magic, sizeof magic);
     gs_buffer_append(out, numbers, sizeof numbers);
-    uint8_t *filter = gs_buffer_reserve(out, lines * LINE_SIZE);
-    if (filter != NULL && count > 0) {
+    gs_buffer_append(out, line, sizeof line);
+    if (count > 0) {
         qsort(places, count, sizeof *places, compare_places);
-        fill_filter(filter, lines, places, count);
     }
     for (uint64_t i = 0; i < count; i++) {
         places[i] = (struct place){.fingerprint = htole64(places[i].fingerprint),

@@ -1,13 +1,13 @@
 /* A *run* is a file of old idempotency entries that can be searched in place. Numbers are u64, little-endian.
  *
- *   file    "gsreq\0\0\1" | entry count | number of filter blocks (`lines`) | filter | index | entries
- *   filter  a Bloom filter in blocks of 64 bytes, with 2 bytes per entry; each entry sets some bits of one block
+ *   file    "gsreq\0\0\1" | entry count | number of lines | lines | index | entries
+ *   lines   64 bytes each, which readers skip. The node writes one line with all bits set, because release 0.8 reads
+ *           the lines as a Bloom filter, and regards a file as damaged unless each entry passes it.
  *   index   for each entry: fingerprint | offset in entries | length | hash; sorted by fingerprint
  *   entries in the encoding of node/core/state/idempotency.h
  *
- * Each entry authenticates its row of the index, so two intact neighbors prove that a key is absent. The filter has no
- * checksum, and only releases up to 0.6 use it for lookups. GS_ENOTFOUND means that a file is missing, unreadable or
- * damaged. */
+ * Each entry authenticates its row of the index, so two intact neighbors prove that a key is absent. GS_ENOTFOUND means
+ * that a file is missing, unreadable or damaged. */
 #ifndef GS_NODE_SERVE_REQUEST_RUN_H
 #define GS_NODE_SERVE_REQUEST_RUN_H
 
@@ -48,7 +48,7 @@ struct gs_request_run {
     bool is_loaded; /* all bytes are in memory */
 };
 
-/* Appends to `out` the header, Bloom filter and index of a file for these idempotency entries. Sets `*ret_newest_ms` to
+/* Appends to `out` the header, lines and index of a file for these idempotency entries. Sets `*ret_newest_ms` to
  * the time of the newest entry. Returns 0, GS_ENOMEM, or GS_ECORRUPT if the entries are malformed. */
 int gs_request_run_index(struct gs_slice entries, struct gs_buffer *out, uint64_t *ret_newest_ms);
 

@@ -190,6 +190,11 @@ class FromPrevious(unittest.TestCase):
         cluster[REGIONS[0]].upgrade()
         cluster.wait_linked()
         self.check_features(cluster)
+        for node in cluster:
+            path = "/sync/" + node.call("POST", "/sync", {"mode": "verify"}).json["syncId"]
+            wait_for("the comparison", lambda: node.call("GET", path).json["finishedAt"], 60)
+            job = node.call("GET", path).json
+            self.assertEqual((job["converged"], [peer["aggregatesDiffering"] for peer in job["peers"]]), (True, [0]))
         for _ in range(20):  # a node takes a snapshot only if the log is larger
             ticks = [builders.event(f"clock/c{n}", builders.increment("/ticks")) for n in range(1000)]
             self.assertEqual(cluster[REGIONS[0]].call("POST", "/events", {"events": ticks}).status, 201)
@@ -201,6 +206,37 @@ class FromPrevious(unittest.TestCase):
             cluster.wait_converged(120)
             self.compare(cluster)
             wait_for("a snapshot in the periodic metrics", lambda: node.metric("gs_snapshot_chunks_total") > 0)
+
+    def test_files_of_keys_pass_between_versions(self):
+        server = self.enterContext(Postgres())
+        cluster = self.enterContext(Cluster(self.previous, REGIONS[:1], start=False, node_type=UpgradableNode,
+                                            DATABASE_URL=server.url(), GS_STANDBY="on", GS_LEASE=standbys.LONG_LEASE,
+                                            GS_REQUESTS_IN_MEMORY="1000"))
+        active = standbys.start_active(cluster[REGIONS[0]])
+        keys = []
+
+        def send(key):
+            events = [builders.event("hero/ada", builders.increment("/gold"))] * 500
+            return active.call("POST", "/events", {"events": events}, {"Idempotency-Key": key})
+
+        def count_files():
+            return int(server.query("SELECT count(DISTINCT name) FROM global_state.idempotency_files")[0][0])
+
+        def write_until(count):
+            keys.append(f"key{len(keys)}")
+            self.assertEqual(send(keys[-1]).status, 201)
+            return count_files() >= count
+
+        for turn, is_upgraded in enumerate((True, False, True)):
+            count = count_files() + 2
+            wait_for("keys are moved to files", lambda: write_until(count), 60)
+            standby = standbys.add_process(cluster[REGIONS[0]], f"standby{turn}")
+            standby.is_upgraded = is_upgraded
+            standbys.start_standby(standby)
+            self.assertEqual(active.stop(), 0)
+            active = standbys.wait_active(standby)
+            self.assertEqual({send(key).status for key in keys}, {200})
+            self.assertEqual(active.state("hero/ada"), {"gold": 500 * len(keys)})
 
     def renew_beside_expiry(self, cluster, name, stale, renewing):
         """Returns the types of the events after the aggregate is whole again in all regions."""
