@@ -112,7 +112,9 @@ static int read_body(struct gs_reader *reader, struct gs_compare *compare) {
         error = gs_body_read_vector(reader, &compare->vector);
         uint32_t wishes = gs_read_u32(reader, ASK_FRESH | ASK_FINGERPRINTS);
         compare->fresh = (wishes & ASK_FRESH) != 0;
-        compare->fingerprints = (wishes & ASK_FINGERPRINTS) != 0;
+        if ((wishes & ASK_FINGERPRINTS) == 0) {
+            gs_reader_fail(reader, GS_EFORMAT);
+        }
         return error != 0 ? error : reader->error;
     case GS_COMPARE_ROOT:
         error = gs_body_read_vector(reader, &compare->vector);
@@ -195,7 +197,7 @@ void gs_compare_write(const struct gs_compare *compare, struct gs_buffer *out) {
     switch (compare->op) {
     case GS_COMPARE_ASK:
         gs_body_write_vector(&compare->vector, out);
-        gs_write_uint(out, (compare->fresh ? ASK_FRESH : 0U) | (compare->fingerprints ? ASK_FINGERPRINTS : 0U));
+        gs_write_uint(out, (compare->fresh ? ASK_FRESH : 0U) | ASK_FINGERPRINTS);
         break;
     case GS_COMPARE_ROOT:
         gs_body_write_vector(&compare->vector, out);

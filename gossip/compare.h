@@ -67,7 +67,6 @@ struct gs_compare {
     uint64_t session;
     struct gs_vector vector;              /* ASK, ROOT; owned */
     bool fresh;                           /* ASK: hash your memory again first */
-    bool fingerprints;                    /* ASK: large aggregates' leaves are made of them; only to who knows them */
     gs_hash root;                         /* ROOT */
     uint64_t leaves;                      /* ROOT */
     uint8_t signature[GS_SIGNATURE_SIZE]; /* ROOT; see gossip/attestation.h */

@@ -17,7 +17,7 @@ enum {
 
 static uint32_t elements_of(enum gs_snapshot_op op) {
     static const uint8_t elements[] = {
-        [GS_SNAPSHOT_ASK] = 2,   [GS_SNAPSHOT_ROOT] = 9,    [GS_SNAPSHOT_OPEN] = 3, [GS_SNAPSHOT_NODES] = 3,
+        [GS_SNAPSHOT_ASK] = 2,   [GS_SNAPSHOT_ROOT] = 10,   [GS_SNAPSHOT_OPEN] = 3, [GS_SNAPSHOT_NODES] = 3,
         [GS_SNAPSHOT_WANT] = 3,  [GS_SNAPSHOT_CHUNK] = 5,   [GS_SNAPSHOT_PART] = 3, [GS_SNAPSHOT_CORE] = 4,
         [GS_SNAPSHOT_RANGE] = 5, [GS_SNAPSHOT_RECORDS] = 5, [GS_SNAPSHOT_END] = 3,
     };
@@ -40,7 +40,7 @@ static int read_root(struct gs_reader *reader, struct gs_snapshot *snapshot) {
     snapshot->part_count = gs_read_u32(reader, GS_SNAPSHOT_PARTS_MAX);
     gs_read_bin_exact(reader, snapshot->parts.bytes, GS_HASH_SIZE);
     gs_read_bin_exact(reader, snapshot->signature, GS_SIGNATURE_SIZE);
-    if (snapshot->fingerprints && gs_read_uint(reader) != 1) {
+    if (gs_read_uint(reader) != 1) {
         gs_reader_fail(reader, GS_EFORMAT);
     }
     return error != 0 ? error : reader->error;
@@ -205,8 +205,7 @@ int gs_snapshot_decode(struct gs_slice body, struct gs_snapshot *ret_snapshot) {
     uint32_t elements = gs_read_array(&reader, 10);
     snapshot.op = (enum gs_snapshot_op)gs_read_u32(&reader, GS_SNAPSHOT_END);
     snapshot.session = gs_read_uint(&reader);
-    snapshot.fingerprints = snapshot.op == GS_SNAPSHOT_ROOT && elements > elements_of(snapshot.op);
-    if (reader.error == 0 && elements != elements_of(snapshot.op) + snapshot.fingerprints) {
+    if (reader.error == 0 && elements != elements_of(snapshot.op)) {
         gs_reader_fail(&reader, GS_EFORMAT);
     }
     int error = reader.error != 0 ? reader.error : read_body(&reader, &snapshot);
@@ -240,9 +239,7 @@ static void write_root(const struct gs_snapshot *snapshot, struct gs_buffer *out
     gs_write_uint(out, snapshot->part_count);
     gs_write_bin(out, snapshot->parts.bytes, GS_HASH_SIZE);
     gs_write_bin(out, snapshot->signature, GS_SIGNATURE_SIZE);
-    if (snapshot->fingerprints) {
-        gs_write_uint(out, 1);
-    }
+    gs_write_uint(out, 1);
 }
 
 static void write_list(const struct gs_snapshot *snapshot, struct gs_buffer *out) {
@@ -259,7 +256,7 @@ static void write_list(const struct gs_snapshot *snapshot, struct gs_buffer *out
 }
 
 void gs_snapshot_write(const struct gs_snapshot *snapshot, struct gs_buffer *out) {
-    gs_write_array(out, elements_of(snapshot->op) + snapshot->fingerprints);
+    gs_write_array(out, elements_of(snapshot->op));
     gs_write_uint(out, (uint64_t)snapshot->op);
     gs_write_uint(out, snapshot->session);
     switch (snapshot->op) {

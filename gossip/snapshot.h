@@ -54,7 +54,6 @@ struct gs_snapshot {
     uint64_t session;
     struct gs_vector vector;               /* ROOT: the cut; owned */
     gs_hash root;                          /* ROOT: of the digest tree at it */
-    bool fingerprints;                     /* ROOT: large aggregates' leaves are made of them */
     uint64_t leaves;                       /* ROOT */
     uint64_t bytes;                        /* ROOT: of the states, an estimate */
     uint32_t part_count;                   /* ROOT */
@@ -70,10 +69,6 @@ struct gs_snapshot {
     struct gs_slice *records;              /* RECORDS: encoded; the array is owned, the bytes are borrowed */
     enum gs_snapshot_end end;              /* END */
 };
-
-/* Who asks has no log, and so does not know what the other one reads. That he knows fingerprints he says where every
- * version takes any number: in the upper half of the session. */
-#define GS_SNAPSHOT_KNOWS_FINGERPRINTS UINT64_C(0x70726e74)
 
 /* The message that carries a body: [14, bin body]. Other kinds are message.h's. */
 enum { GS_MESSAGE_SNAPSHOT = 14 };

@@ -49,7 +49,6 @@ static int read_member(struct gs_slice name, struct gs_slice value, struct gs_ar
     }
     if (gs_slice_is(name, GS_ONE_KEY_FORM)) {
         definition->has_one_key_form = gs_read_bool(&reader);
-        definition->names_key_form = true;
         return reader.error == 0 ? 0 : reject_member(name, "must be true or false", problem);
     }
     if (gs_slice_is(name, "keys")) {

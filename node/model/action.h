@@ -21,7 +21,6 @@ struct gs_action_definition {
     bool players;                      /* player tokens may call the action */
     bool redraws;                      /* a failed call leaves no seed */
     bool has_one_key_form;             /* the member `oneKeyForm` */
-    bool names_key_form;               /* that member is present */
     uint32_t stored_in;                /* the least Stored-In of a client's call, or 0 if the member is absent */
     enum gs_action_keys keys;
     struct gs_declaration arguments, results; /* `args` and `result`; each is zeroed if it is absent */

@@ -172,7 +172,7 @@ def provider_inputs(_data):
 
 def comparisons(_):
     head = b"\xc4\x10" + bytes(range(16)) + b"\xcd\x01\x00" + b"\xc4\x20" + bytes(32)
-    yield b"\x94\x00\x07\x93" + head + b"\x01"
+    yield b"\x94\x00\x07\x93" + head + b"\x03"
     yield b"\x96\x01\x07\x93" + head + b"\xc4\x20" + bytes(32) + b"\x05\xc4\x40" + bytes(64)
     yield b"\x93\x02\x07\x92\xc4\x01\x00\xc4\x03\x03\xab\xc0"
     yield b"\x93\x03\x07\x91\xc4\x14" + bytes([128, 0, 0, 1]) + bytes(16)
@@ -188,7 +188,8 @@ def snapshots(data):
     head = b"\xc4\x10" + bytes(range(16)) + b"\xcd\x01\x00" + b"\xc4\x20" + bytes(32)
     signature, records = b"\xc4\x40" + bytes(64), batches(data)
     yield b"\x92\x00\x07"
-    yield b"\x99\x01\x07\x93" + head + b"\xc4\x20" + bytes(32) + b"\x05\x06\x02\xc4\x20" + bytes(32) + signature
+    yield (b"\x9a\x01\x07\x93" + head + b"\xc4\x20" + bytes(32) + b"\x05\x06\x02\xc4\x20" + bytes(32) + signature +
+           b"\x01")
     yield b"\x93\x02\x07\x92\xc4\x01\x00\xc4\x03\x03\xab\xc0"
     yield b"\x93\x03\x07\x91\xc4\x54" + bytes([128, 0, 0, 1]) + (bytes(39) + b"\x01") + (bytes(39) + b"\x02")
     yield b"\x93\x04\x07\xc4\x02\x01\x70"

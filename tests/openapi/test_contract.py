@@ -35,7 +35,7 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
 # (tests/unit/test_bans.c), a long past (test_rules_check.py), or many aggregates (tests/unit/test_core_index.c).
 # Or a reboot while a region is down (test_confirm_disk.py), or regions that are linked (test_drain.py).
 # Or a split (test_split_readers.py), a suspension (test_suspend.py), or other writes that win twenty races in a row.
-# Or a whole deployment (test_revisions.py, which checks the responses against the document), or an older region.
+# Or a whole deployment (test_revisions.py, which checks the responses against the document).
 NEEDS_ANOTHER = {("rollBackState", 409, "insufficient_rights"), ("deleteState", 409, "insufficient_rights"),
                  ("rollBackState", 504, "not_yet_stored"), ("banSubject", 422, "too_large"),
                  ("rollBackState", 422, "cross_shard"), ("rollBackEvents", 422, "cross_shard"),
@@ -46,10 +46,9 @@ NEEDS_ANOTHER = {("rollBackState", 409, "insufficient_rights"), ("deleteState", 
                  ("drainRegion", 504, "not_yet_stored"),
                  ("suspendPeer", 200, None),
                  ("suspendPeer", 504, "not_yet_stored"), ("unfenceRegion", 409, "suspension_refused"),
-                 ("putAction", 409, "region_too_old"), ("putSubscription", 409, "region_too_old"),
-                 ("deployRevision", 204, None), ("deployRevision", 409, "region_too_old"),
+                 ("deployRevision", 204, None),
                  ("deployRevision", 409, "rename_conflict"), ("deployRevision", 422, "too_large"),
-                 ("storeRevisionPart", 409, "region_too_old"), ("getRevisionPart", 200, None),
+                 ("getRevisionPart", 200, None),
                  ("callAction", 504, "not_yet_stored"),
                  ("checkRules", 202, None),
                  ("listStates", 503, "index_not_ready"), ("findHistory", 503, "index_not_ready"),

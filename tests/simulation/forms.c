@@ -8,7 +8,7 @@
 #include "node/core/replica.h"
 #include "tests/simulation/checks.h"
 
-enum { FORM = GS_FORM_NEWEST }; /* one that newer nodes read */
+enum { FORM = GS_FORM_NEWEST + 1 }; /* that of upgraded nodes, which is new even if this version has no gate */
 
 void sim_forms_start(struct sim_world *world, struct sim_node *node) {
     if (world->plan.mixed && world->plan.suspensions) { /* one node is older, until it first restarts */
@@ -26,6 +26,13 @@ void sim_forms_configure(const struct sim_world *world, const struct sim_node *n
     const bool declares = world->plan.mixed || world->plan.grants || world->plan.suspensions;
     config->version = node->upgraded ? "9.0" : declares ? GS_OLDEST_PEER_NAME : NULL;
     config->reads = node->upgraded ? FORM : GS_FORM_OLDEST_PEER;
+}
+
+void sim_forms_greet(struct gs_core *core, const struct gs_core_event *event) {
+    struct gs_peer_state *peer = event->type == GS_CORE_PEER_UP ? gs_peer_find(core, event->peer.peer) : NULL;
+    if (peer != NULL) {
+        peer->admission = (struct gs_admission){.level = GS_FORM_OLDEST_PEER, .oldest = GS_FORM_OLDEST_PEER};
+    }
 }
 
 void sim_forms_heal(struct sim_world *world) {

@@ -456,6 +456,7 @@ uint32_t sim_node_step(struct sim_world *world, struct sim_node *node, struct gs
     sim_dials_report(world, node);
     sim_refusals_sample(world, node);
     int error = gs_core_step(node->core, event, &update);
+    sim_forms_greet(node->core, event);
     sim_refusals_sample(world, node);
     if (error != 0) {
         sim_fail(world, "node %u: step %d failed: %s", node->index, (int)event->type, gs_error_name(error));

@@ -189,6 +189,7 @@ static void step(struct sim_world *world, struct sim_node *node, struct gs_core_
     if (gs_core_step(process->core, &event, &update) != 0 || update.broken != NULL) {
         sim_fail(world, "the replaced process of node %u: step %d failed", node->index, (int)event.type);
     }
+    sim_forms_greet(process->core, &event);
     if (update.has_commit) {
         process->commit = update.commit.number;
         process->is_committed = accepts_commit(node, process);

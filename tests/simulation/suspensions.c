@@ -662,7 +662,7 @@ bool sim_suspensions_run_replacement(struct sim_world *world) {
     sim_suspensions_pass(world, below(world, RUSH_MS));
     const bool is_acknowledged = replace_and_fail(world, replaced, victim);
     const bool has_forced = await_closings(world, replaced, victim, &origin);
-    if (has_forced && is_acknowledged && !world->plan.mixed) {
+    if (has_forced && is_acknowledged) {
         sim_fail(world, "failover: node %u needs an operator, although all members have seen its incarnation",
                  replaced);
     }

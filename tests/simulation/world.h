@@ -554,6 +554,8 @@ void sim_launch_look(struct sim_world *world);
 /* forms.c */
 void sim_forms_start(struct sim_world *world, struct sim_node *node);
 void sim_forms_configure(const struct sim_world *world, const struct sim_node *node, struct gs_core_config *config);
+/* Call after each step of `core`. A real link delivers the peer's levels first, but the simulated network may not. */
+void sim_forms_greet(struct gs_core *core, const struct gs_core_event *event);
 void sim_forms_heal(struct sim_world *world);
 void sim_forms_look(struct sim_world *world);
 /* True if every node may write every form that it reads. */

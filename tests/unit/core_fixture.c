@@ -280,6 +280,12 @@ void core_tell(struct core_fixture *fixture, uint32_t author, enum gs_vector_wan
     send_message(fixture, author, &message);
 }
 
+void core_tell_levels(struct core_fixture *fixture, uint32_t author, uint32_t level, uint32_t oldest) {
+    struct gs_buffer message = {0};
+    gs_message_write_levels(level, oldest, &message);
+    send_message(fixture, author, &message);
+}
+
 void core_link(struct core_fixture *fixture, uint32_t author, const struct gs_head *heads, uint32_t count) {
     struct gs_core_event up = {.type = GS_CORE_PEER_UP,
                                .peer = {.peer = author + 1, .key = fixture->authors[author].keys.public_key}};
@@ -288,6 +294,7 @@ void core_link(struct core_fixture *fixture, uint32_t author, const struct gs_he
     assert_true(core_asked(fixture, author));
     assert_true(core_stated(fixture, author, &statement));
     fixture->instance = statement.instance;
+    core_tell_levels(fixture, author, GS_FORM_OLDEST_PEER, GS_FORM_OLDEST_PEER);
     core_tell(fixture, author, GS_VECTOR_TELL, heads, count);
 }
 
@@ -518,13 +525,10 @@ uint64_t core_seq(const struct core_fixture *fixture, const gs_origin *origin) {
 }
 
 void core_take_tree(struct core_fixture *fixture, struct gs_digest_tree *ret_tree) {
-    struct gs_digest_trees trees;
     while (!gs_digest_prepare_flush(fixture->core)) {
         assert_int_equal(gs_digest_tick(fixture->core, &fixture->update), 0);
     }
-    assert_int_equal(gs_digest_take(fixture->core, &trees), 0);
-    gs_digest_tree_share(ret_tree, &trees.own);
-    gs_digest_trees_close(&trees);
+    assert_int_equal(gs_digest_take(fixture->core, ret_tree), 0);
 }
 
 bool core_compared(const struct core_fixture *fixture, enum gs_compare_op op, struct gs_compare *ret_compare) {

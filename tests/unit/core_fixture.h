@@ -72,6 +72,8 @@ void core_tell(struct core_fixture *fixture, uint32_t author, enum gs_vector_wan
                uint32_t count);
 /* The author's clock, as its ping tells it. */
 void core_tell_time(struct core_fixture *fixture, uint32_t author, uint64_t wall_ms);
+/* The author announces its feature level, and the oldest one that it admits. core_link includes this. */
+void core_tell_levels(struct core_fixture *fixture, uint32_t author, uint32_t level, uint32_t oldest);
 /* The author tells that its clock is right, and answers what it holds of our key: `count` heads of our origins; and
  * whether another run of us is alive. */
 void core_vouch(struct core_fixture *fixture, uint32_t author, const struct gs_holding *holdings, uint32_t count,

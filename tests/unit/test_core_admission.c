@@ -21,18 +21,6 @@ static int open_fixture(void **state) {
     return 0;
 }
 
-static void send_and_close(struct core_fixture *fixture, struct gs_buffer *message) {
-    core_step(fixture, (struct gs_core_event){.type = GS_CORE_MESSAGE,
-                                              .peer = {.peer = 1, .message = {message->bytes, message->length}}});
-    gs_buffer_close(message);
-}
-
-static void announce(struct core_fixture *fixture, uint32_t level, uint32_t oldest) {
-    struct gs_buffer message = {0};
-    gs_message_write_levels(level, oldest, &message);
-    send_and_close(fixture, &message);
-}
-
 static void reconnect(struct core_fixture *fixture) {
     core_step(fixture, (struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = 1}});
     core_step(fixture, (struct gs_core_event){.type = GS_CORE_PEER_UP,
@@ -45,12 +33,6 @@ static void tell(struct core_fixture *fixture, uint64_t more) {
     const struct gs_head head = {
         .origin = author->origin, .seq = author->next_seq - 1 + more, .hash = author->last_hash};
     core_tell(fixture, 0, GS_VECTOR_URGENT, &head, 1);
-}
-
-static void deliver_level(struct core_fixture *fixture, enum gs_batches_answer answer, uint8_t level) {
-    struct gs_buffer record = author_declare(fixture, 0, "reads", gs_slice_make(&level, 1));
-    core_deliver(fixture, 0, answer, &record, 1);
-    gs_buffer_close(&record);
 }
 
 static bool has_sent(const struct core_fixture *fixture, enum gs_message_kind kind) {
@@ -88,13 +70,13 @@ static void test_a_link_begins_with_the_levels(void **state) {
 
 static void test_announced_levels_decide(void **state) {
     struct core_fixture *fixture = *state;
-    announce(fixture, GS_FORM_NEWEST + 1, GS_FORM_NEWEST);
+    core_tell_levels(fixture, 0, GS_FORM_NEWEST + 1, GS_FORM_NEWEST);
     assert_upgrade(fixture, NULL);
     reconnect(fixture);
-    announce(fixture, GS_FORM_NEWEST + 2, GS_FORM_NEWEST + 1);
+    core_tell_levels(fixture, 0, GS_FORM_NEWEST + 2, GS_FORM_NEWEST + 1);
     assert_upgrade(fixture, fixture->core->origins.self->region);
     reconnect(fixture);
-    announce(fixture, OLD, OLD);
+    core_tell_levels(fixture, 0, OLD, OLD);
     assert_upgrade(fixture, "region-0");
 }
 
@@ -102,22 +84,25 @@ static void test_an_announcement_outranks_an_outdated_declaration(void **state) 
     struct core_fixture *fixture = *state;
     core_declare(fixture, 0, OLD);
     reconnect(fixture);
-    announce(fixture, GS_FORM_NEWEST, GS_FORM_OLDEST_PEER);
     assert_true(core_asked(fixture, 0));
+    core_tell_levels(fixture, 0, GS_FORM_NEWEST, GS_FORM_OLDEST_PEER);
     tell(fixture, 0);
     core_tell_time(fixture, 0, fixture->now_ms);
     assert_upgrade(fixture, NULL);
 }
 
-static void test_an_old_declaration_counts_only_at_the_end_of_the_history(void **state) {
+static void test_a_peer_without_levels_is_rejected(void **state) {
     struct core_fixture *fixture = *state;
-    core_declare(fixture, 0, OLD);
-    tell(fixture, 1);
-    core_tell_time(fixture, 0, fixture->now_ms);
-    assert_upgrade(fixture, NULL);
-    core_declare(fixture, 0, OLD);
+    const struct gs_trust_entry *trusted = gs_trust_find_key(&fixture->trust, &fixture->authors[0].keys.public_key);
+    core_declare(fixture, 0, GS_FORM_NEWEST);
+    reconnect(fixture);
     core_tell_time(fixture, 0, fixture->now_ms);
     assert_upgrade(fixture, "region-0");
+    assert_non_null(strstr(gs_forms_notice(fixture->core, trusted), "older than " GS_OLDEST_PEER_NAME));
+    core_step(fixture, (struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = 1}});
+    core_link(fixture, 0, NULL, 0);
+    core_tell_time(fixture, 0, fixture->now_ms);
+    assert_upgrade(fixture, NULL);
 }
 
 static void test_no_events_pass_a_rejected_link(void **state) {
@@ -125,51 +110,15 @@ static void test_no_events_pass_a_rejected_link(void **state) {
     core_declare(fixture, 0, OLD);
     core_write(fixture, "a", "[{'op':'increment','path':'/n','by':1}]");
     reconnect(fixture);
+    core_tell_time(fixture, 0, fixture->now_ms);
     tell(fixture, 1);
-    assert_true(core_asked(fixture, 0));
+    assert_int_equal(fixture->update.send_count, 0);
     assert_int_equal(fixture->update.log_read_count, 0);
-    tell(fixture, 1);
-    assert_false(core_asked(fixture, 0)); /* one search for each link */
-    deliver_level(fixture, GS_BATCHES_MORE, OLD);
-    assert_true(has_sent(fixture, GS_MESSAGE_CREDIT));
+    core_declare(fixture, 0, GS_FORM_NEWEST);
     assert_int_equal(core_seq(fixture, &fixture->authors[0].origin), 1);
     core_tell_time(fixture, 0, fixture->now_ms);
     assert_true(has_sent(fixture, GS_MESSAGE_PONG));
     assert_upgrade(fixture, "region-0");
-    deliver_level(fixture, GS_BATCHES_PUSH, GS_FORM_OLDEST_PEER);
-    assert_upgrade(fixture, NULL);
-}
-
-static void test_a_peer_that_has_removed_the_batches_is_admitted(void **state) {
-    struct core_fixture *fixture = *state;
-    core_declare(fixture, 0, OLD);
-    reconnect(fixture);
-    tell(fixture, 9);
-    core_deliver(fixture, 0, GS_BATCHES_GONE, NULL, 0);
-    assert_upgrade(fixture, NULL);
-}
-
-static void test_a_ping_without_a_clock_is_rejected(void **state) {
-    struct core_fixture *fixture = *state;
-    struct gs_buffer ping = {0};
-    gs_message_write_ping(false, 1234, &ping);
-    send_and_close(fixture, &ping);
-    assert_upgrade(fixture, "region-0");
-}
-
-static void test_release_0_1_closes_the_link_before_its_first_ping(void **state) {
-    struct core_fixture *fixture = *state;
-    struct gs_statement statement = {.key = fixture->authors[0].keys.public_key, .instance = {{1}}, .started_ms = 1};
-    gs_statement_sign(&statement, &fixture->config.cluster, &fixture->authors[0].keys);
-    core_state(fixture, 0, &statement);
-    reconnect(fixture);
-    assert_int_equal(fixture->update.send_count, 0); /* an unknown message would end the link */
-    assert_upgrade(fixture, "region-0");
-    core_tell_time(fixture, 0, fixture->now_ms);
-    assert_true(core_dropped(fixture, 0));
-    reconnect(fixture);
-    assert_true(has_sent(fixture, GS_MESSAGE_LEVELS));
-    assert_upgrade(fixture, NULL);
 }
 
 int main(void) {
@@ -178,14 +127,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_announced_levels_decide, open_fixture, core_teardown),
         cmocka_unit_test_setup_teardown(test_an_announcement_outranks_an_outdated_declaration, open_fixture,
                                         core_teardown),
-        cmocka_unit_test_setup_teardown(test_an_old_declaration_counts_only_at_the_end_of_the_history, open_fixture,
-                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_peer_without_levels_is_rejected, open_fixture, core_teardown),
         cmocka_unit_test_setup_teardown(test_no_events_pass_a_rejected_link, open_fixture, core_teardown),
-        cmocka_unit_test_setup_teardown(test_a_peer_that_has_removed_the_batches_is_admitted, open_fixture,
-                                        core_teardown),
-        cmocka_unit_test_setup_teardown(test_a_ping_without_a_clock_is_rejected, open_fixture, core_teardown),
-        cmocka_unit_test_setup_teardown(test_release_0_1_closes_the_link_before_its_first_ping, open_fixture,
-                                        core_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -195,16 +195,12 @@ static uint32_t begin_with_chunks(struct world *world) {
     return 1 + world->fixture.core->bootstrap->ahead_count;
 }
 
-/* An unexpected chunk counts against its sender only if a single one was requested. */
-static void test_a_chunk_out_of_order_ends_the_pipelining(void **state) {
+static void test_a_chunk_out_of_order_restarts_the_transfer(void **state) {
     struct world *world = *state;
     assert_int_equal(begin_with_chunks(world), 1 + GS_SNAPSHOT_AHEAD);
     give(world, gs_slice_make(world->chunk.bytes, world->chunk.length), true);
     assert_false(core_dropped(&world->fixture, LIAR));
     assert_int_equal(asked(world, LIAR), GS_SNAPSHOT_ASK);
-    assert_int_equal(begin_with_chunks(world), 1);
-    give(world, gs_slice_make(world->chunk.bytes, world->chunk.length), true);
-    assert_caught(world, "snapshot does not match the signed root hash");
 }
 
 /* Asks for parts of the one aggregate that there is: it is too large for a chunk. */
@@ -492,7 +488,7 @@ int main(void) {
         TEST(test_forged_chunk),
         TEST(test_chunk_of_somebody_else),
         TEST(test_chunk_cut_short),
-        TEST(test_a_chunk_out_of_order_ends_the_pipelining),
+        TEST(test_a_chunk_out_of_order_restarts_the_transfer),
         TEST(test_besides_are_tried),
         TEST(test_other_parts),
         TEST(test_endless_nodes),

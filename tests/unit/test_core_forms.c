@@ -8,13 +8,15 @@
 
 #include <globalstate/json_document.h>
 
+enum { NEW = GS_FORM_OLDEST_PEER + 1 }; /* the level of the node under test */
+
 static int open_fixture(void **state) {
     struct core_fixture *fixture = calloc(1, sizeof *fixture);
     assert_non_null(fixture);
     core_open(fixture, 0);
     gs_core_free(fixture->core);
     fixture->config.version = "9.1";
-    fixture->config.reads = GS_FORM_NEWEST;
+    fixture->config.reads = NEW;
     assert_int_equal(gs_core_new(&fixture->config, &fixture->core), 0);
     assert_int_equal(core_start(fixture), 0);
     for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
@@ -29,8 +31,6 @@ static int close_fixture(void **state) {
     free(*state);
     return 0;
 }
-
-enum { NEW = GS_FORM_OLDEST_PEER + 1 };
 
 static void test_a_level_waits_for_every_member_that_has_written(void **state) {
     struct core_fixture *fixture = *state;
@@ -49,9 +49,9 @@ static void test_a_level_waits_for_every_member_that_has_written(void **state) {
 static void test_a_node_uses_no_level_that_it_lacks(void **state) {
     struct core_fixture *fixture = *state;
     for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
-        core_declare(fixture, i, GS_FORM_NEWEST + 1);
+        core_declare(fixture, i, NEW + 1);
     }
-    assert_false(gs_forms_may_write(fixture->core, GS_FORM_NEWEST + 1));
+    assert_false(gs_forms_may_write(fixture->core, NEW + 1));
 }
 
 static int write_with_level(struct core_fixture *fixture, uint32_t level) {
@@ -90,7 +90,7 @@ static void test_notices(void **state) {
     assert_null(notice_of(fixture, 0));
     core_declare(fixture, 0, GS_FORM_OLDEST_PEER);
     assert_non_null(notice_of(fixture, 0));
-    core_declare(fixture, 0, GS_FORM_NEWEST);
+    core_declare(fixture, 0, NEW);
     assert_null(notice_of(fixture, 0));
 }
 

@@ -415,26 +415,6 @@ static void test_standbys_keep_the_bound_on_replayed_changes(void **state) {
     assert_int_not_equal(kept(fixture), 0);
 }
 
-/* The checkpoint of a snapshot must stay readable for release 0.7, which knows no differences. */
-static void test_only_local_checkpoints_have_differences(void **state) {
-    struct core_fixture *fixture = *state;
-    const gs_origin self = gs_core_origin(fixture->core);
-    const uint8_t released[] = {0x9c, 0xc4, GS_ORIGIN_SIZE, self.bytes[0], self.bytes[1], self.bytes[2]};
-    for (int is_local = 0; is_local < 2; is_local++) {
-        struct gs_keep *keep = calloc(1, sizeof *keep);
-        assert_non_null(keep);
-        assert_int_equal(is_local ? gs_checkpoint_write(fixture->core, NULL, keep)
-                                  : gs_checkpoint_write_snapshot(fixture->core, NULL, 1, keep),
-                         0);
-        bool is_found = false;
-        for (size_t at = 0; at + sizeof released <= keep->core.length; at++) {
-            is_found = is_found || memcmp(keep->core.bytes + at, released, sizeof released) == 0;
-        }
-        assert_int_equal(is_found, !is_local);
-        gs_keep_free(keep);
-    }
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_what_is_old_is_kept_by_and_by, open_with_many, close_fixture),
@@ -466,7 +446,6 @@ int main(void) {
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_standbys_keep_the_bound_on_replayed_changes, open_with_many,
                                         close_fixture),
-        cmocka_unit_test_setup_teardown(test_only_local_checkpoints_have_differences, open_with_many, close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

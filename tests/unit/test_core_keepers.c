@@ -211,8 +211,6 @@ static void test_the_first_agreement_needs_more_than_half(void **state) {
     assert_false(can_begin(fixture));
     assert_int_equal(declared(fixture, &arena).length, 0);
     core_link(fixture, 1, NULL, 0);
-    core_declare(fixture, 1, GS_FORM_OLDEST_PEER); /* that release would never agree */
-    assert_false(can_begin(fixture));
     core_declare(fixture, 1, GS_FORM_NEWEST);
     assert_true(can_begin(fixture));
     pass(fixture);

@@ -178,36 +178,6 @@ static struct gs_digest_tree make_older_tree(const struct core_fixture *fixture)
     return tree;
 }
 
-static gs_hash ask_root(struct core_fixture *fixture, uint64_t session, bool fingerprints) {
-    struct gs_compare ask = {.op = GS_COMPARE_ASK,
-                             .session = session,
-                             .fingerprints = fingerprints,
-                             .vector = *gs_core_stored(fixture->core)};
-    struct gs_compare answer = {0};
-    core_compare(fixture, &ask);
-    assert_true(core_compared(fixture, GS_COMPARE_ROOT, &answer));
-    gs_hash root = answer.root;
-    gs_compare_close(&answer);
-    return root;
-}
-
-static void test_older_versions_get_their_root(void **state) {
-    struct core_fixture *fixture = *state;
-    core_link(fixture, 0, NULL, 0);
-    for (uint64_t round = 0; round < 2; round++) {
-        core_write(fixture, "large", "[{'op':'score','path':'/b','member':'m7','by':1}]");
-        struct gs_digest_tree tree = make_older_tree(fixture);
-        gs_hash roots[] = {{{0}}, take_root(fixture)};
-        gs_digest_tree_root(&tree, &roots[0], &(uint64_t){0});
-        gs_digest_tree_close(&tree);
-        assert_memory_not_equal(&roots[0], &roots[1], GS_HASH_SIZE);
-        for (uint64_t knows = 0; knows < 2; knows++) {
-            gs_hash root = ask_root(fixture, 2 * round + knows, knows);
-            assert_memory_equal(&root, &roots[knows], GS_HASH_SIZE);
-        }
-    }
-}
-
 static void test_what_an_older_version_attested_opens(void **state) {
     struct core_fixture *fixture = *state;
     struct gs_digest_tree tree = make_older_tree(fixture);
@@ -251,7 +221,6 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_kept_states_wait, open_large, close_large),
         cmocka_unit_test_setup_teardown(test_kept_states_wait_without_room, open_large, close_large),
         cmocka_unit_test_setup_teardown(test_hashed_in_steps_then_by_what_has_changed, open_large, close_large),
-        cmocka_unit_test_setup_teardown(test_older_versions_get_their_root, open_large, close_large),
         cmocka_unit_test_setup_teardown(test_what_an_older_version_attested_opens, open_large, close_large),
         cmocka_unit_test_setup_teardown(test_others_write_while_a_board_is_emptied, open_large, close_large),
     };

@@ -152,16 +152,11 @@ static void settle(struct core_fixture *fixture, uint32_t index) {
     gs_lost_copies_settle(fixture->core, &(struct gs_lost_place){index, {.origin = item->origin, .seq = item->seq}});
 }
 
-static void test_a_settled_event_spreads_only_among_regions_that_read_the_message(void **state) {
+static void test_a_settled_event_spreads(void **state) {
     struct pair *pair = *state;
     exchange(&pair->returned, &pair->other);
-    pair->other.config.reads = GS_FORM_NEWEST;
     restart(&pair->other);
     settle(&pair->other, 9);
-    assert_int_equal(exchange(&pair->other, &pair->returned), 1);
-    assert_int_equal(gs_import_listed_count(pair->returned.core), EVENTS);
-    restart(&pair->other);
-    core_declare(&pair->other, 0, GS_FORM_SETTLED_WRITES);
     exchange(&pair->other, &pair->returned);
     assert_int_equal(gs_import_listed_count(pair->returned.core), EVENTS - 1);
     assert_true(pair->returned.core->import->items[9].done);
@@ -241,8 +236,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_a_copy_is_fetched_once_and_is_only_listed, open_pair, close_pair),
         cmocka_unit_test_setup_teardown(test_a_dismissal_spreads_and_outlasts_an_outdated_list, open_pair, close_pair),
-        cmocka_unit_test_setup_teardown(test_a_settled_event_spreads_only_among_regions_that_read_the_message,
-                                        open_pair, close_pair),
+        cmocka_unit_test_setup_teardown(test_a_settled_event_spreads, open_pair, close_pair),
         cmocka_unit_test_setup_teardown(test_a_list_of_settled_events_becomes_a_dismissal, open_pair, close_pair),
         cmocka_unit_test_setup_teardown(test_a_later_snapshot_may_lack_the_key_of_a_retry, open_pair, close_pair),
         cmocka_unit_test_setup_teardown(test_a_region_that_makes_the_list_again_drops_its_copy, open_pair, close_pair),

@@ -2,7 +2,6 @@
 
 #include "node/base/action_type.h"
 #include "node/core/actions/backend.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
 #include "node/script/action.h"
@@ -274,10 +273,6 @@ int gs_action_try_compiling(const struct gs_script_calls *calls, const struct gs
     calls->free(script);
     calls->close(sandbox);
     return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "%s", gs_error_message(error)) : error;
-}
-
-uint32_t gs_action_feature_level(const struct gs_action_definition *definition) {
-    return definition->names_key_form ? GS_FORM_ONE_KEY_FORM : GS_FORM_BASE; /* 0.7 cannot read the member */
 }
 
 uint64_t gs_actions_precompile(struct gs_core *core, struct gs_slice name) {

@@ -34,9 +34,6 @@ uint64_t gs_actions_precompile(struct gs_core *core, struct gs_slice name);
 int gs_actions_find(struct gs_core *core, struct gs_slice name, const struct gs_stored_action **ret_action,
                     struct gs_problem *problem);
 
-/* Returns the feature level (enum gs_form) that a region needs to run the action correctly, or 0 if every peer can. */
-uint32_t gs_action_feature_level(const struct gs_action_definition *definition);
-
 /* Returns an action's definition without compiling it, or NULL. It is borrowed until it changes. */
 const struct gs_action_definition *gs_actions_definition(struct gs_core *core, struct gs_slice name);
 

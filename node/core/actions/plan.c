@@ -4,7 +4,6 @@
 #include "node/core/actions/backend.h"
 #include "node/core/actions/definitions.h"
 #include "node/core/actions/revisions.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
 #include "node/core/rules/schema_split.h"
@@ -264,29 +263,6 @@ static int check_kind(const struct plan *plan, const char *kind, struct gs_slice
     return error != 0 ? error : check_names(removed, are_actions, problem);
 }
 
-/* Rejects the deployment if it adds `oneKeyForm` to an action, which a region could then no longer read. */
-static int check_regions(const struct plan *plan) {
-    const char *region = gs_forms_who_lacks(plan->core, GS_FORM_ONE_KEY_FORM);
-    struct gs_buffer skeleton = {0};
-    int error = 0;
-    for (int index = 0; index < 2 && region != NULL; index++) {
-        for (struct gs_items each = gs_items_of(deployed(plan, index, "actions"));
-             error == 0 && gs_items_next(&each);) {
-            const struct gs_action_definition *old = gs_actions_definition(plan->core, each.name);
-            skeleton.length = 0;
-            error = gs_backend_read_part(plan->core, gs_item_text(each.value), &skeleton) == GS_ENOMEM ? GS_ENOMEM : 0;
-            if ((old == NULL || !old->names_key_form) && gs_part_is_map(gs_contents_of(&skeleton)) &&
-                gs_map_get(gs_contents_of(&skeleton), GS_ONE_KEY_FORM).length > 0) {
-                error = gs_problem_set(&plan->command->problem, GS_EOLDREGION, NULL,
-                                       "region %s does not support " GS_ONE_KEY_FORM ": upgrade or retire that region",
-                                       region);
-            }
-        }
-    }
-    gs_buffer_close(&skeleton);
-    return error;
-}
-
 static int check_manifest(struct plan *plan) {
     struct gs_problem *problem = &plan->command->problem;
     plan->revision = gs_part_is_map(plan->manifest) ? gs_map_text(plan->manifest, "revision") : (struct gs_slice){0};
@@ -332,7 +308,6 @@ int gs_revisions_plan(struct gs_core *core, struct gs_command *command) {
         plan.error = gs_backend_read_part(core, plan.request->name, &manifest);
         plan.manifest = gs_contents_of(&manifest);
         plan.error = plan.error != 0 ? plan.error : check_manifest(&plan);
-        plan.error = plan.error != 0 ? plan.error : check_regions(&plan);
     }
     if (plan.error == 0) {
         add_changes(&plan);

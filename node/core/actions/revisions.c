@@ -4,7 +4,6 @@
 #include "node/core/actions/backend.h"
 #include "node/core/actions/definitions.h"
 #include "node/core/log/group.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/show/erased_subjects.h"
 #include "node/model/actor.h"
@@ -88,9 +87,6 @@ int gs_revisions_command(struct gs_core *core, struct gs_command *command, struc
     const struct gs_backend_request *request = &command->request.backend;
     const uint64_t head = last_group(core, gs_characters_of(GS_BACKEND_HEAD));
     const uint64_t own = last_group(core, request->name);
-    const char *old = gs_forms_who_lacks(core, request->feature_level);
-    (void)snprintf(command->result.backend.old_region, sizeof command->result.backend.old_region, "%s",
-                   old != NULL ? old : "");
     command->error = request->query == GS_BACKEND_PLAN ? gs_revisions_plan(core, command) : read_value(core, command);
     return gs_group_answer(core, command, head > own ? head : own, update);
 }

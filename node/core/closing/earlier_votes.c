@@ -3,7 +3,6 @@
 #include "node/core/closing/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 
 #include <string.h>
@@ -45,7 +44,6 @@ static bool has_acknowledged(const struct gs_core *core, const gs_public_key *ke
     return false;
 }
 
-/* A member of release 0.7 would hold a suspension with a superseded vote. */
 static bool is_acknowledged(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
@@ -53,7 +51,7 @@ static bool is_acknowledged(const struct gs_core *core) {
             return false;
         }
     }
-    return gs_forms_may_write(core, GS_FORM_SUPERSEDED_VOTES);
+    return true;
 }
 
 bool gs_earlier_votes_are_known(const struct gs_core *core) {

@@ -98,7 +98,7 @@ static int check_members(const struct gs_core *core, const gs_public_key *key, s
                               "%s %s, and a suspension needs the votes of all other members", second->region,
                               gs_failure_reason(core, &second->key) != NULL ? "cannot write" : "is unreachable too");
     }
-    /* The members have not agreed to go on without that region, and one of release 0.7 would not vote. */
+    /* The members have not agreed to go on without that region. */
     const char *awaited = gs_joining_find_awaited(core);
     return awaited == NULL ? 0
                            : gs_problem_set(problem, GS_ESUSPEND, NULL, "%s has not joined the cluster yet", awaited);

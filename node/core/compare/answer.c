@@ -56,7 +56,6 @@ int gs_answer_ask(struct gs_core *core, gs_peer peer, struct gs_compare *ask, st
         struct gs_compare busy = {.op = GS_COMPARE_END, .end = GS_COMPARE_BUSY};
         return gs_comparison_send(&refused, &busy, update);
     }
-    c->fingerprints = ask->fingerprints;
     c->theirs = ask->vector;
     ask->vector = (struct gs_vector){0};
     return gs_compares_tick(core, update);

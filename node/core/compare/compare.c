@@ -84,7 +84,6 @@ struct gs_comparison *gs_comparison_new(struct gs_core *core, gs_peer peer, uint
         c->peer = peer;
         c->session = session;
         c->fresh = fresh;
-        c->fingerprints = true;
         c->stage = fresh ? GS_COMPARING_SCRUB : GS_COMPARING_TREE;
         c->scrub_passes = fresh ? gs_scrub_begin(core) : 0;
         c->deadline_mono_ms = core->mono_ms + GS_COMPARE_IDLE_MS;
@@ -221,8 +220,7 @@ int gs_compares_ask_slot(struct gs_core *core, struct gs_comparison *comparison,
     struct gs_core_rebuild rebuild = {.from_log = slot->use == GS_REBUILD_JUDGE || slot->use == GS_REBUILD_MEND,
                                       .has_cut = slot->use != GS_REBUILD_MEND,
                                       .cut = comparison->cut,
-                                      .is_leaf = slot->use == GS_REBUILD_CUT,
-                                      .like = {.is_whole = !comparison->fingerprints}};
+                                      .is_leaf = slot->use == GS_REBUILD_CUT};
     memcpy(rebuild.like.key, gs_digest_flushed_tree(core)->key, sizeof rebuild.like.key);
     rebuild.number = ++compares->rebuild_numbers * GS_REBUILDS_MAX + (uint64_t)(slot - compares->slots);
     memcpy(rebuild.name, slot->name, sizeof rebuild.name);
@@ -368,7 +366,7 @@ const struct gs_aggregate *gs_comparison_memory(struct gs_core *core, const stru
 
 static int got_tree(struct gs_core *core, struct gs_comparison *c, const struct gs_digest_tree *tree,
                     struct gs_update *update) {
-    if (tree == NULL || (c->giving != NULL && !c->giving->written)) {
+    if (c->giving != NULL && !c->giving->written) {
         return 0; /* it came after that tree was sealed: the next one is its */
     }
     gs_digest_tree_share(&c->tree, tree);
@@ -380,8 +378,7 @@ static int got_tree(struct gs_core *core, struct gs_comparison *c, const struct 
         return gs_giving_root(core, c, update);
     }
     if (c->verify != NULL) {
-        struct gs_compare ask = {
-            .op = GS_COMPARE_ASK, .vector = c->vector, .fresh = c->fresh, .fingerprints = c->fingerprints};
+        struct gs_compare ask = {.op = GS_COMPARE_ASK, .vector = c->vector, .fresh = c->fresh};
         c->stage = GS_COMPARING_ASKED;
         c->deadline_mono_ms = core->mono_ms + GS_COMPARE_ANSWER_MS;
         return gs_comparison_send(c, &ask, update);
@@ -393,27 +390,12 @@ static int got_tree(struct gs_core *core, struct gs_comparison *c, const struct 
     return error;
 }
 
-bool gs_compares_want_whole(const struct gs_core *core) {
-    bool wanted = false;
-    for (int i = 0; i < GS_COMPARES_MAX; i++) {
-        const struct gs_comparison *c = core->compares->sessions[i];
-        wanted = wanted || (c != NULL && c->stage == GS_COMPARING_TREE && !c->fingerprints);
-    }
-    return wanted;
-}
-
-/* Returns NULL if the tree that the session needs is not among them. */
-static const struct gs_digest_tree *choose_tree(const struct gs_comparison *comparison,
-                                                const struct gs_digest_trees *trees) {
-    return comparison->fingerprints ? &trees->own : trees->whole.is_whole ? &trees->whole : NULL;
-}
-
-int gs_compares_take(struct gs_core *core, const struct gs_digest_trees *trees, struct gs_update *update) {
+int gs_compares_take(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_update *update) {
     int error = 0;
     for (int i = 0; error == 0 && i < GS_COMPARES_MAX; i++) {
         struct gs_comparison *c = core->compares->sessions[i];
         if (c != NULL && c->stage == GS_COMPARING_TREE) {
-            error = got_tree(core, c, choose_tree(c, trees), update);
+            error = got_tree(core, c, tree, update);
         }
     }
     return error;
@@ -429,15 +411,15 @@ static int take_trees(struct gs_core *core, struct gs_update *update) {
         }
         wanted = wanted || (c != NULL && c->stage == GS_COMPARING_TREE);
     }
-    struct gs_digest_trees trees;
-    int error = wanted ? gs_digest_take(core, &trees) : GS_EBUSY;
+    struct gs_digest_tree tree;
+    int error = wanted ? gs_digest_take(core, &tree) : GS_EBUSY;
     if (error != 0) {
         return error == GS_EBUSY ? 0 : error;
     }
     gs_digest_note_comparisons_served(core);
-    error = gs_givings_sealed(core, &trees);
-    error = error != 0 ? error : gs_compares_take(core, &trees, update);
-    gs_digest_trees_close(&trees);
+    error = gs_givings_sealed(core, &tree);
+    error = error != 0 ? error : gs_compares_take(core, &tree, update);
+    gs_digest_tree_close(&tree);
     return error;
 }
 

@@ -57,7 +57,6 @@ struct gs_comparison {
     uint64_t session; /* on the wire */
     enum gs_compare_stage stage;
     bool fresh;            /* memory is scrubbed (digest.h) before the tree is taken, on both sides */
-    bool fingerprints;     /* false if the peer has asked for the tree of digest/whole.h */
     uint64_t scrub_passes; /* to wait for */
     struct gs_digest_tree tree;
     struct gs_vector vector; /* ours, of the tree */
@@ -103,10 +102,8 @@ int gs_compares_rebuilt(struct gs_core *core, const struct gs_core_event *event,
 bool gs_compares_await_rebuild(struct gs_core *core, uint64_t number);
 int gs_compares_tick(struct gs_core *core, struct gs_update *update);
 void gs_compares_peer_down(struct gs_core *core, gs_peer peer);
-/* Does a session wait for a tree without fingerprints? */
-bool gs_compares_want_whole(const struct gs_core *core);
-/* Trees were taken at core->log.stored. */
-int gs_compares_take(struct gs_core *core, const struct gs_digest_trees *trees, struct gs_update *update);
+/* The tree was taken at core->log.stored. */
+int gs_compares_take(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_update *update);
 
 /* For verify.c. A session that asks `peer`; it goes on at the next tick. NULL: GS_COMPARES_MAX, or no memory. */
 struct gs_comparison *gs_comparison_begin(struct gs_core *core, gs_peer peer, struct gs_verify *verify, bool fresh);

@@ -32,7 +32,7 @@ void gs_digest_open(struct gs_core *core) {
 void gs_digest_close(struct gs_core *core) {
     struct gs_digest *digest = core->digest;
     gs_digest_tree_close(&digest->tree);
-    gs_digest_trees_close(&digest->sealed);
+    gs_digest_tree_close(&digest->sealed);
     free(digest->fingerprinted.cells);
     gs_vector_close(&digest->forgot);
     free(digest->restored);
@@ -361,12 +361,6 @@ int gs_digest_refresh(struct gs_core *core, struct gs_cell *cell) {
     return error != 0 ? error : update_leaf(core, cell);
 }
 
-void gs_digest_trees_close(struct gs_digest_trees *trees) {
-    gs_digest_tree_close(&trees->own);
-    gs_digest_tree_close(&trees->whole);
-    *trees = (struct gs_digest_trees){0};
-}
-
 /* The first change that may belong to a batch beyond the cut; what came before lies within it. */
 static uint64_t first_beyond(const struct gs_core *core, const struct gs_vector *cut) {
     const struct gs_digest *digest = core->digest;
@@ -454,10 +448,10 @@ int gs_fingerprinted_add(struct gs_core *core, struct gs_cell *cell) {
         return 0;
     }
     if (gs_array_grow(NULL, &fingerprinted->cells, fingerprinted->count, &fingerprinted->capacity, 8,
-                      sizeof *fingerprinted->cells) != 0) {
+                      sizeof(struct gs_cell *)) != 0) {
         return GS_ENOMEM;
     }
-    fingerprinted->cells[fingerprinted->count++] = (struct gs_fingerprinted_cell){.cell = cell};
+    fingerprinted->cells[fingerprinted->count++] = cell;
     cell->has_fingerprint = true;
     return 0;
 }

@@ -27,12 +27,6 @@ enum {
     GS_SCRUB_FRESH_MS = 600000
 };
 
-/* The trees of one moment. */
-struct gs_digest_trees {
-    struct gs_digest_tree own;
-    struct gs_digest_tree whole; /* `is_whole` unless nobody wanted it then, or it could not be made */
-};
-
 /* Cells whose leaves are out of date, in the order in which they became so. */
 struct gs_dirty_queue {
     struct gs_cell *oldest, *newest;
@@ -91,10 +85,9 @@ uint64_t gs_scrub_deadline(const struct gs_core *core);
 int gs_scrub_step(struct gs_core *core);
 bool gs_scrub_busy(const struct gs_core *core);
 
-/* The trees at core->log.stored, to be closed. GS_EBUSY: memory is ahead of what is stored, or too much is left to
+/* The tree at core->log.stored, to be closed. GS_EBUSY: memory is ahead of what is stored, or too much is left to
  * hash; then gs_digest_stored or gs_digest_offer is going to hand one out. GS_ENOMEM. */
-int gs_digest_take(struct gs_core *core, struct gs_digest_trees *ret_trees);
-void gs_digest_trees_close(struct gs_digest_trees *trees);
+int gs_digest_take(struct gs_core *core, struct gs_digest_tree *ret_tree);
 /* A group is sealed: memory is what its heads say. */
 int gs_digest_sealed(struct gs_core *core);
 /* The flying group is stored, core->log.stored says what it says: those who wait for a tree get it. */

@@ -12,27 +12,20 @@
 #include "node/core/snapshot/giving.h"
 #include "node/core/waits/waits.h"
 
-/* Captures the digest trees of the current state. */
-static int take_trees(struct gs_core *core, struct gs_digest_trees *ret_trees) {
-    struct gs_digest_trees trees = {0};
-    int error = gs_digest_flush(core);
-    bool is_free = core->digest->fingerprinted.count == 0;
-    if (error == 0 && (is_free || gs_compares_want_whole(core))) {
-        error = gs_whole_tree(core, &trees.whole) == GS_ENOMEM ? GS_ENOMEM : 0;
-    }
+static int take_tree(struct gs_core *core, struct gs_digest_tree *ret_tree) {
+    const int error = gs_digest_flush(core);
     if (error == 0) {
-        gs_digest_tree_share(&trees.own, &core->digest->tree);
-        *ret_trees = trees;
+        gs_digest_tree_share(ret_tree, &core->digest->tree);
     }
     return error;
 }
 
-int gs_digest_take(struct gs_core *core, struct gs_digest_trees *ret_trees) {
+int gs_digest_take(struct gs_core *core, struct gs_digest_tree *ret_tree) {
     if (core->log.in_flight || !gs_group_is_empty(core) || !gs_digest_prepare_flush(core)) {
         core->digest->wanted = true;
         return GS_EBUSY;
     }
-    return take_trees(core, ret_trees);
+    return take_tree(core, ret_tree);
 }
 
 int gs_digest_sealed(struct gs_core *core) {
@@ -40,8 +33,8 @@ int gs_digest_sealed(struct gs_core *core) {
     if (!digest->wanted || !gs_digest_prepare_flush(core)) {
         return 0;
     }
-    gs_digest_trees_close(&digest->sealed);
-    int error = take_trees(core, &digest->sealed);
+    gs_digest_tree_close(&digest->sealed);
+    int error = take_tree(core, &digest->sealed);
     error = error != 0 ? error : gs_givings_sealed(core, &digest->sealed);
     if (error == 0) {
         digest->wanted = false;
@@ -50,7 +43,7 @@ int gs_digest_sealed(struct gs_core *core) {
     return error;
 }
 
-static int respond(struct gs_core *core, struct gs_command *command, const struct gs_digest_trees *trees,
+static int respond(struct gs_core *core, struct gs_command *command, const struct gs_digest_tree *tree,
                    struct gs_update *update) {
     struct gs_report report = {.core = core, .arena = &command->arena};
     struct gs_digest_result *result = &command->result.digest;
@@ -63,18 +56,18 @@ static int respond(struct gs_core *core, struct gs_command *command, const struc
     command->error = GS_ENOMEM;
     if (vector != NULL && heads != NULL && report.error == 0) {
         *vector = (struct gs_vector){.heads = heads, .count = stored->count};
-        command->error = gs_digest_attest(core, &trees->own, vector, &result->attestation);
+        command->error = gs_digest_attest(core, tree, vector, &result->attestation);
     }
     return gs_update_answer(update, command);
 }
 
 int gs_digest_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_DIGEST);
-    struct gs_digest_trees trees;
-    int error = gs_digest_take(core, &trees);
+    struct gs_digest_tree tree;
+    int error = gs_digest_take(core, &tree);
     if (error == 0) {
-        error = respond(core, command, &trees, update);
-        gs_digest_trees_close(&trees);
+        error = respond(core, command, &tree, update);
+        gs_digest_tree_close(&tree);
         return error;
     }
     if (error != GS_EBUSY) {
@@ -88,25 +81,25 @@ int gs_digest_command(struct gs_core *core, struct gs_command *command, struct g
 
 int gs_digest_stored(struct gs_core *core, struct gs_update *update) {
     struct gs_digest *digest = core->digest;
-    struct gs_digest_trees trees = digest->sealed;
+    struct gs_digest_tree tree = digest->sealed;
     int error = 0;
     if (digest->taken) {
         digest->taken = false;
-        digest->sealed = (struct gs_digest_trees){0};
+        digest->sealed = (struct gs_digest_tree){0};
     } else if (digest->wanted && gs_group_is_empty(core) && gs_digest_prepare_flush(core)) {
         digest->wanted = false;
-        error = gs_digest_take(core, &trees);
-        error = error != 0 ? error : gs_givings_sealed(core, &trees);
+        error = gs_digest_take(core, &tree);
+        error = error != 0 ? error : gs_givings_sealed(core, &tree);
     } else {
         return 0;
     }
     while (error == 0 && gs_waits_count(core, GS_LINE_DIGEST) > 0) {
-        error = respond(core, gs_waits_pop(core, GS_LINE_DIGEST), &trees, update);
+        error = respond(core, gs_waits_pop(core, GS_LINE_DIGEST), &tree, update);
     }
     if (error == 0) {
-        error = gs_compares_take(core, &trees, update);
+        error = gs_compares_take(core, &tree, update);
     }
-    gs_digest_trees_close(&trees);
+    gs_digest_tree_close(&tree);
     return error;
 }
 

@@ -46,11 +46,11 @@ struct gs_digest {
         uint64_t mono_ms, changes;
     } looked[2];     /* two periodic samples of the counter `changes`, the older one first */
     bool wanted;     /* the Merkle tree must be copied when the next commit begins */
-    bool taken;      /* `sealed` holds the Merkle trees as of the commit in progress */
+    bool taken;      /* `sealed` holds the Merkle tree as of the commit in progress */
     bool hurries;    /* a current digest is needed, so ticks also hash the postponed aggregates */
     bool cells_left; /* the hashing backlog was still above its limit after the last tick */
     bool parts_left; /* parts of a large aggregate still needed hashing after the last tick */
-    struct gs_digest_trees sealed;
+    struct gs_digest_tree sealed;
 };
 
 /* Finds the leaf that has borrowed `name`, without hashing it. It may fail if `path_start` is not the first 16 bits of

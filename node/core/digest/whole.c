@@ -5,8 +5,6 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 
-#include <string.h>
-
 static int hash_whole(const struct gs_core *core, const struct gs_digest_tree *tree, const struct gs_cell *cell,
                       gs_hash *ret_hash) {
     struct gs_aggregate *read = NULL;
@@ -18,20 +16,15 @@ static int hash_whole(const struct gs_core *core, const struct gs_digest_tree *t
     return error;
 }
 
-static int replace_leaf(const struct gs_core *core, struct gs_fingerprinted_cell *known, struct gs_digest_tree *tree) {
-    gs_digest_path path = gs_digest_path_of(tree->key, known->cell->entry.key);
+static int replace_leaf(const struct gs_core *core, const struct gs_cell *cell, struct gs_digest_tree *tree) {
+    gs_digest_path path = gs_digest_path_of(tree->key, cell->entry.key);
     struct gs_digest_leaf leaf;
+    gs_hash whole;
     if (!gs_digest_tree_find(tree, &path, &leaf)) {
         return 0;
     }
-    if (memcmp(&leaf.hash, &known->leaf, sizeof leaf.hash) != 0) {
-        int error = hash_whole(core, tree, known->cell, &known->whole);
-        if (error != 0) {
-            return error;
-        }
-        known->leaf = leaf.hash;
-    }
-    return gs_digest_tree_set(tree, &path, leaf.name, &known->whole);
+    const int error = hash_whole(core, tree, cell, &whole);
+    return error != 0 ? error : gs_digest_tree_set(tree, &path, leaf.name, &whole);
 }
 
 int gs_whole_tree(struct gs_core *core, struct gs_digest_tree *ret_tree) {
@@ -41,7 +34,7 @@ int gs_whole_tree(struct gs_core *core, struct gs_digest_tree *ret_tree) {
     gs_digest_tree_share(&tree, &core->digest->tree);
     tree.is_whole = true;
     for (uint32_t i = 0; error == 0 && i < fingerprinted->count; i++) {
-        error = replace_leaf(core, &fingerprinted->cells[i], &tree);
+        error = replace_leaf(core, fingerprinted->cells[i], &tree);
     }
     if (error != 0) {
         gs_digest_tree_close(&tree);

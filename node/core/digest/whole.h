@@ -1,9 +1,8 @@
 /* Builds the Merkle tree of release 0.1, each of whose leaves hashes an aggregate's whole state.
  *
  * The core's own tree represents a large aggregate by a *fingerprint*, which is computed from the hashes of its parts
- * (globalstate/parts.h). The core derives the older tree from its own to verify a stored attestation, and for a peer of
- * release 0.7, which asks for it while it lacks this node's declaration. This rehashes each large aggregate that has
- * changed since the last derivation, and blocks on the store if that aggregate is evicted. */
+ * (globalstate/parts.h). The core derives the older tree from its own to verify a stored attestation. This rehashes
+ * each large aggregate, and blocks on the store if that aggregate is evicted. */
 #ifndef GS_NODE_CORE_DIGEST_WHOLE_H
 #define GS_NODE_CORE_DIGEST_WHOLE_H
 
@@ -14,11 +13,7 @@ struct gs_core;
 
 /* The aggregates that are, or once were, large enough to be hashed in parts (fingerprinted). */
 struct gs_fingerprinted {
-    struct gs_fingerprinted_cell {
-        struct gs_cell *cell;
-        /* the aggregate's hash in the current digest format, and in the older whole-state format */
-        gs_hash leaf, whole;
-    } * cells; /* owned */
+    struct gs_cell **cells; /* the array is owned */
     uint32_t count, capacity;
 };
 

@@ -5,7 +5,6 @@
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/private.h"
 #include "node/core/forks/saved_records.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 
 #include <sodium.h>
@@ -212,8 +211,7 @@ static int review_note(struct gs_core *core, const struct gs_import_item *first,
     }
     error = error == 0 && has_changed ? save_dismissals(core) : error;
     error = error == 0 && note->is_unsaved ? gs_import_save_note(core, first->note) : error;
-    const bool tells =
-        update != NULL && done > 0 && is_offered(note) && gs_forms_may_write(core, GS_FORM_SETTLED_WRITES);
+    const bool tells = update != NULL && done > 0 && is_offered(note);
     return error == 0 && tells ? tell_settled(core, first, end, update) : error;
 }
 

@@ -45,12 +45,11 @@ static void write_bin(struct gs_buffer *out, const void *bytes, size_t size) {
     gs_write_bin(out, bytes, size);
 }
 
-static void write_origin(const struct gs_core *core, const struct gs_origin_state *origin, bool is_local,
-                         struct gs_buffer *out) {
+static void write_origin(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_buffer *out) {
     static const struct gs_head none;
     const struct gs_head *found = gs_vector_find(&core->origins.applied, &origin->origin);
     const struct gs_head *head = found != NULL ? found : &none;
-    gs_write_array(out, is_local ? ORIGIN_PARTS + 1 : ORIGIN_PARTS);
+    gs_write_array(out, ORIGIN_PARTS + 1);
     write_bin(out, origin->origin.bytes, GS_ORIGIN_SIZE);
     write_bin(out, origin->incarnation.bytes, GS_INCARNATION_SIZE);
     write_bin(out, origin->key.bytes, sizeof origin->key.bytes);
@@ -59,7 +58,7 @@ static void write_origin(const struct gs_core *core, const struct gs_origin_stat
     write_bin(out, head->hash.bytes, GS_HASH_SIZE);
     write_bin(out, origin->tail_signature, GS_SIGNATURE_SIZE);
     gs_heads_write(&origin->witnessed, out);
-    gs_witness_write(&origin->witness, is_local, out);
+    gs_witness_write(&origin->witness, out);
     uint64_t kept = origin->end_count < ENDS_KEPT ? origin->end_count : ENDS_KEPT;
     gs_write_uint(out, origin->end_count);
     gs_write_array(out, (uint32_t)(2 * kept));
@@ -67,14 +66,11 @@ static void write_origin(const struct gs_core *core, const struct gs_origin_stat
         gs_write_uint(out, origin->ends[i % ENDS_KEPT].seq);
         write_bin(out, origin->ends[i % ENDS_KEPT].hash.bytes, GS_HASH_SIZE);
     }
-    if (is_local) {
-        gs_write_nil(out);
-    }
+    gs_write_nil(out); /* marks a dependency history that is encoded as differences */
 }
 
-/* The journals of `keep` have been written. A local checkpoint is never sent to a peer. */
-static int write_core(struct gs_core *core, const struct gs_digest_tree *attested, bool is_local,
-                      struct gs_keep *keep) {
+/* The journals of `keep` have been written. */
+static int write_core(struct gs_core *core, const struct gs_digest_tree *attested, struct gs_keep *keep) {
     struct gs_buffer *out = &keep->core;
     gs_manifest_write_scope(gs_core_scope(core), out);
     gs_write_array(out, 6);
@@ -84,7 +80,7 @@ static int write_core(struct gs_core *core, const struct gs_digest_tree *atteste
     gs_write_array(out, gs_witness_number(core)); /* those without a batch are not in the log yet */
     for (uint32_t i = 0; i < core->origins.count; i++) {
         if (gs_vector_seq(&core->origins.applied, &core->origins.list[i]->origin) > 0) {
-            write_origin(core, core->origins.list[i], is_local, out);
+            write_origin(core, core->origins.list[i], out);
         }
     }
     int error = gs_base_write_attestation(core, attested, out);
@@ -102,7 +98,7 @@ int gs_checkpoint_write(struct gs_core *core, const struct gs_digest_tree *attes
     core->keep->idempotency = keep->journals[GS_KEEP_IDEMPOTENCY].last;
     core->keep->ledger = keep->journals[GS_KEEP_LEDGER].last;
     gs_idempotency_note_checkpoint(core);
-    return write_core(core, attested, true, keep);
+    return write_core(core, attested, keep);
 }
 
 static void read_ends(struct gs_reader *reader, struct gs_origin_state *state) {
@@ -398,5 +394,5 @@ int gs_checkpoint_write_snapshot(struct gs_core *core, const struct gs_digest_tr
     GS_ASSERT(keys_max > 0);
     gs_idempotency_write_journal(core, 0, keys_max, &keep->journals[GS_KEEP_IDEMPOTENCY]);
     gs_ledger_write_journal(core, 0, &keep->journals[GS_KEEP_LEDGER]);
-    return write_core(core, attested, false, keep);
+    return write_core(core, attested, keep);
 }

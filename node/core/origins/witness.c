@@ -106,7 +106,7 @@ static void advance_bases(struct bases *bases, const struct gs_witness_step *ste
     bases->seqs[number % DIFFERENCE_BASES] = step->seq;
 }
 
-void gs_witness_write(const struct gs_witness *witness, bool as_differences, struct gs_buffer *out) {
+void gs_witness_write(const struct gs_witness *witness, struct gs_buffer *out) {
     struct bases bases = {0};
     gs_write_uint(out, witness->known_from);
     gs_write_array(out, 3 * witness->count);
@@ -115,9 +115,7 @@ void gs_witness_write(const struct gs_witness *witness, bool as_differences, str
         gs_write_uint(out, step->first_seq - bases.first_seq);
         gs_write_uint(out, step->of->number);
         gs_write_uint(out, step->seq - bases.seqs[step->of->number % DIFFERENCE_BASES]);
-        if (as_differences) {
-            advance_bases(&bases, step, step->of->number);
-        }
+        advance_bases(&bases, step, step->of->number);
     }
 }
 

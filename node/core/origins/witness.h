@@ -29,9 +29,9 @@ bool gs_witness_at(const struct gs_core *core, const struct gs_origin_state *ori
  * how many such origins there are. */
 uint32_t gs_witness_number(struct gs_core *core);
 /* These encode and decode an origin's dependency history for a checkpoint. Decoded entries refer to origins by number
- * (gs_witness_number) until gs_witness_resolve replaces the numbers with pointers. The encoding as differences is much
- * shorter, but peers of release 0.7 cannot read it. */
-void gs_witness_write(const struct gs_witness *witness, bool as_differences, struct gs_buffer *out);
+ * (gs_witness_number) until gs_witness_resolve replaces the numbers with pointers. The node writes differences. It also
+ * reads absolute numbers, which older checkpoints and the snapshots of release 0.8 have. */
+void gs_witness_write(const struct gs_witness *witness, struct gs_buffer *out);
 int gs_witness_read(struct gs_reader *reader, bool as_differences, struct gs_witness *witness);
 int gs_witness_resolve(struct gs_core *core);
 void gs_witness_close(struct gs_witness *witness);

@@ -37,8 +37,7 @@ static int64_t step_of(const struct gs_core *core) {
 
 void gs_clocks_hear(struct gs_core *core, struct gs_peer_state *peer, uint64_t stamp) {
     struct gs_clock_samples *heard = &peer->clock;
-    heard->untold = (stamp & STAMP_MARK) == 0;
-    if (heard->untold) {
+    if ((stamp & STAMP_MARK) == 0) {
         return;
     }
     uint64_t wall = (stamp & ~STAMP_MARK) >> STAMP_MONO_BITS << STAMP_WALL_UNIT_BITS;

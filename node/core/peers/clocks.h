@@ -34,7 +34,6 @@ enum {
 struct gs_clock_samples {
     int64_t ms[GS_CLOCK_SAMPLES]; /* a ring of the peer's wall clock minus the local monotonic clock at each ping */
     uint32_t count;               /* the total number of pings sampled */
-    bool untold;                  /* the last ping had no timestamp, because the peer runs an older version */
 };
 
 /* The state of the clock that expiry and retention use (removal_time.h). Each `step_ms` field is an offset: the wall

@@ -93,32 +93,6 @@ bool gs_forms_may_write(const struct gs_core *core, uint32_t form) {
     return form <= core->config.reads && gs_forms_who_lacks(core, form) == NULL;
 }
 
-bool gs_forms_is_outdated(const struct gs_core *core, const gs_public_key *key) {
-    const struct declared declared = find_declared(core, key, false);
-    return declared.present && declared.reads < GS_FORM_OLDEST_PEER;
-}
-
-static bool sets_supported_level(const struct gs_change *change) {
-    struct gs_reader reader;
-    if (change->kind != GS_OP_SET || change->path.depth != 1 || !gs_slice_is(change->path.names[0], "reads")) {
-        return false;
-    }
-    gs_reader_init(&reader, change->value.bytes, change->value.length);
-    return gs_read_uint(&reader) >= GS_FORM_OLDEST_PEER && reader.error == 0;
-}
-
-bool gs_forms_is_upgrade(const struct gs_event *event, const gs_public_key *key) {
-    char id[GS_MEMBER_ID_SIZE];
-    const struct gs_event_change *change = event->changes;
-    const bool is_declaration = event->change_count == 1 && gs_slice_is(change->aggregate_type, GS_MEMBER_TYPE) &&
-                                gs_slice_compare(change->aggregate_id, gs_member_id(key, id)) == 0;
-    bool is_found = false;
-    for (uint32_t i = 0; is_declaration && !is_found && i < change->delta.count; i++) {
-        is_found = sets_supported_level(&change->delta.changes[i]);
-    }
-    return is_found;
-}
-
 bool gs_forms_are_declared(const struct gs_core *core, const char *location, bool *ret_moved) {
     struct declared ours = find_declared(core, &core->config.keys.public_key, true);
     *ret_moved = strcmp(ours.location, location) != 0;

@@ -18,13 +18,8 @@
 #include "gossip/trust.h"
 
 enum gs_form {
-    GS_FORM_BASE = 0,              /* needs no gate */
-    GS_FORM_OLDEST_PEER = 34,      /* the level of the previous release */
-    GS_FORM_MAJORITIES = 34,       /* a majority agrees on the first membership: node/core/peers/joining.h */
-    GS_FORM_ONE_KEY_FORM = 34,     /* the member `oneKeyForm` of an action */
-    GS_FORM_STORED_IN = 34,        /* the setting `storedIn` of a subscription */
-    GS_FORM_SUPERSEDED_VOTES = 34, /* they lead to no suspension: node/core/closing/earlier_votes.h */
-    GS_FORM_SETTLED_WRITES = 34,   /* the message about single lost writes: node/core/forks/lost_copies.h */
+    GS_FORM_BASE = 0,         /* needs no gate */
+    GS_FORM_OLDEST_PEER = 34, /* the level of the previous release */
     GS_FORM_NEWEST = 34
 };
 
@@ -32,7 +27,6 @@ enum gs_form {
 #define GS_OLDEST_PEER_NAME "0.8"
 
 struct gs_core;
-struct gs_event;
 struct gs_peer_report;
 struct gs_report;
 struct gs_update;
@@ -42,10 +36,6 @@ struct gs_update;
 const char *gs_forms_who_lacks(const struct gs_core *core, uint32_t form);
 /* True if this node has the feature level, and no member lacks it. */
 bool gs_forms_may_write(const struct gs_core *core, uint32_t form);
-/* True if the member's latest applied declaration is below GS_FORM_OLDEST_PEER. */
-bool gs_forms_is_outdated(const struct gs_core *core, const gs_public_key *key);
-/* True if the event declares that the member with this key has at least GS_FORM_OLDEST_PEER. */
-bool gs_forms_is_upgrade(const struct gs_event *event, const gs_public_key *key);
 
 /* True if the log has this node's current feature level, software version and location. Sets `*ret_moved` to whether
  * the location in the log differs from `location`. */

@@ -3,7 +3,6 @@
 #include "node/core/closing/suspension.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
-#include "node/core/peers/forms.h"
 #include "node/core/peers/keepers_view.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
@@ -93,7 +92,7 @@ static struct census take_census(const struct gs_core *core) {
 bool gs_joining_has_majority(const struct gs_core *core) {
     const struct census census = take_census(core);
     return 2 * census.written > census.all && census.arriving == 0 && census.suspect == 0 &&
-           !gs_numbered_has_more_events(core) && gs_forms_may_write(core, GS_FORM_MAJORITIES);
+           !gs_numbered_has_more_events(core);
 }
 
 bool gs_joining_is_arriving(const struct gs_core *core) {

@@ -20,44 +20,30 @@ static int send_ping(struct gs_core *core, struct gs_peer_state *peer, struct gs
     return gs_paths_ping(core, peer, update);
 }
 
-/* Moves a peer from the rejected ones to the admitted ones, and begins to replicate with it. */
-static int admit(struct gs_core *core, struct gs_peer_state *rejected, struct gs_update *update) {
-    struct gs_peer_state *peer = &core->peers.list[core->peers.count++];
-    *peer = *rejected;
-    *rejected = core->peers.rejected[--core->peers.rejected_count];
-    peer->admission.may_be_upgraded = true;
-    peer->up_mono_ms = peer->acked_mono_ms = core->mono_ms;
-    gs_volatile_note_new_link(core);
-    const int error = gs_members_peer_up(core, peer, update);
-    return error != 0 ? error : gs_sync_send_vector(core, peer, GS_VECTOR_URGENT, update);
-}
-
-/* Every link begins among the rejected ones. The greeting comes before the response to the peer's start, which must
- * know by then which types have homes, and the time. */
+/* The greeting comes before the response to the peer's start, which must know by then which types have homes, and the
+ * time. */
 int gs_links_up(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &event->peer.key);
     if (trusted == NULL || core->peers.count + core->peers.rejected_count == GS_CORE_PEERS_MAX) {
         return gs_update_drop(update, event->peer.peer);
     }
-    struct gs_peer_state *peer = &core->peers.rejected[core->peers.rejected_count++];
-    *peer = (struct gs_peer_state){.id = event->peer.peer, .key = event->peer.key, .heard_mono_ms = core->mono_ms};
+    struct gs_peer_state *peer = &core->peers.list[core->peers.count++];
+    *peer = (struct gs_peer_state){.id = event->peer.peer, .key = event->peer.key};
+    peer->up_mono_ms = peer->heard_mono_ms = peer->acked_mono_ms = core->mono_ms;
     memcpy(peer->region, trusted->region, sizeof peer->region);
     size_t length = event->peer.address.length;
     length = length < sizeof peer->address ? length : sizeof peer->address - 1;
     if (length > 0) {
         memcpy(peer->address, event->peer.address.bytes, length);
     }
-    const struct gs_member_entry *member = gs_members_find(core, &peer->key);
-    if (member != NULL && member->is_first_release) { /* that release closes a link at the first unknown message */
-        peer->clock.untold = true;
-        return 0;
-    }
+    gs_volatile_note_new_link(core);
     int error = gs_admission_announce(core, peer, update);
     error = error != 0 ? error : gs_homes_tell(core, peer, update);
     error = error != 0 ? error : gs_dismissal_tell(core, peer, update);
     error = error != 0 ? error : send_ping(core, peer, update);
     error = error != 0 ? error : gs_instances_tell(core, peer, update);
-    return error != 0 || gs_admission_rejects(core, peer) ? error : admit(core, peer, update);
+    error = error != 0 ? error : gs_members_peer_up(core, peer, update);
+    return error != 0 ? error : gs_sync_send_vector(core, peer, GS_VECTOR_URGENT, update);
 }
 
 static void remove_admitted(struct gs_core *core, gs_peer id) {
@@ -84,7 +70,7 @@ void gs_links_reject(struct gs_core *core, const struct gs_peer_state *peer) {
                                        .key = peer->key,
                                        .vouched = peer->vouched,
                                        .heard_mono_ms = peer->heard_mono_ms,
-                                       .admission = {.level = peer->admission.level, .oldest = peer->admission.oldest},
+                                       .admission = peer->admission,
                                        .clock = peer->clock};
     memcpy(rejected->region, peer->region, sizeof rejected->region);
     memcpy(rejected->address, peer->address, sizeof rejected->address);
@@ -102,13 +88,6 @@ static struct gs_peer_state *find_rejected(struct gs_core *core, gs_peer id) {
 
 void gs_links_down(struct gs_core *core, gs_peer id, bool replaced) {
     struct gs_peer_state *rejected = find_rejected(core, id);
-    const struct gs_peer_state *peer = gs_peer_find(core, id);
-    struct gs_member_entry *member = peer != NULL ? gs_members_find(core, &peer->key) : NULL;
-    /* Every release after 0.1 sends a ping before its statement. */
-    if (member != NULL && core->config.version != NULL && peer->admission.level == 0 && peer->admission.has_stated &&
-        peer->clock.count == 0 && !replaced) {
-        member->is_first_release = true;
-    }
     gs_instances_link_down(core, id, replaced);
     remove_admitted(core, id);
     if (rejected != NULL) {
@@ -125,15 +104,7 @@ int gs_links_hear(struct gs_core *core, struct gs_peer_state *peer, const struct
         peer->admission.oldest = message->oldest_level;
         return 0;
     }
-    struct gs_member_entry *member = gs_members_find(core, &peer->key);
-    const bool was_unstamped = peer->clock.untold;
     gs_clocks_hear(core, peer, message->time_ms);
-    if (member != NULL) {
-        member->is_first_release = peer->clock.untold;
-    }
-    if (was_unstamped && !peer->clock.untold) { /* the upgraded peer needs a link with a greeting */
-        return gs_update_drop(update, peer->id);
-    }
     gs_message_write_ping(true, message->time_ms, &pong);
     return gs_update_send(update, peer->id, &pong);
 }
@@ -141,7 +112,6 @@ int gs_links_hear(struct gs_core *core, struct gs_peer_state *peer, const struct
 static int take_rejected(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                          struct gs_update *update) {
     switch (message->kind) {
-    case GS_MESSAGE_LEVELS:
     case GS_MESSAGE_PING:
         return gs_links_hear(core, peer, message, update);
     case GS_MESSAGE_OWNED:
@@ -150,9 +120,6 @@ static int take_rejected(struct gs_core *core, struct gs_peer_state *peer, const
         return gs_instances_statement(core, peer, &message->statement, update);
     case GS_MESSAGE_HOLDINGS:
         return gs_start_holdings(core, peer, message, update);
-    case GS_MESSAGE_VECTOR:
-    case GS_MESSAGE_BATCHES:
-        return gs_admission_search(core, peer, message, update);
     default:
         return 0;
     }
@@ -171,7 +138,7 @@ int gs_links_hear_rejected(struct gs_core *core, const struct gs_core_event *eve
     peer->heard_mono_ms = core->mono_ms;
     error = take_rejected(core, peer, &message, update);
     gs_message_close(&message);
-    return error != 0 || gs_admission_rejects(core, peer) ? error : admit(core, peer, update);
+    return error;
 }
 
 static int tick_peer(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {

@@ -1,4 +1,4 @@
-/* The life of a link: its greeting, its heartbeats, its admission or rejection (admission.h), and its end.
+/* The life of a link: its greeting, its heartbeats, its rejection (admission.h), and its end.
  *
  * The functions that return an int return 0 or an error that is fatal to the core. */
 #ifndef GS_NODE_CORE_PEERS_LINKS_H

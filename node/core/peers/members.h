@@ -57,7 +57,6 @@ struct gs_member_entry {
     gs_public_key via;        /* … brought by this one */
     uint64_t left_mono_ms;    /* when its record that says `leaving` came */
     uint64_t leased_mono_ms;  /* when this node last granted it a lease (closing/lease.h), or 0 */
-    bool is_first_release;    /* its last link behaved like release 0.1 (links.c) */
     bool may_have_events;     /* it has had a link, and has not reported that this node has all of its log */
     bool unanswered;          /* a whole round since the last sign of life brought nothing */
     struct gs_probe_round round;

@@ -363,7 +363,7 @@ static int receive_batches(struct gs_core *core, struct gs_peer_state *peer, con
     return error == 0 && stored ? gs_credit_pay(core, update) : error;
 }
 
-/* Each heartbeat also checks the admission, which the peer's declarations may have changed. */
+/* A peer sends its levels or a ping before any version vector, so a rejected one exchanges no events. */
 static int receive_heartbeat(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                              struct gs_update *update) {
     const int error = gs_links_hear(core, peer, message, update);
@@ -385,7 +385,6 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
     case GS_MESSAGE_PING:
         return receive_heartbeat(core, peer, message, update);
     case GS_MESSAGE_STATEMENT:
-        peer->admission.has_stated = true;
         return gs_instances_statement(core, peer, &message->statement, update);
     case GS_MESSAGE_FORK:
         return gs_forks_message(core, peer, message, update);

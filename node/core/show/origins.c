@@ -15,7 +15,6 @@
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
-#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/judging.h"
 #include "node/core/show/report.h"
@@ -154,11 +153,6 @@ static int add_copies(const struct gs_core *core, struct gs_command *command) {
         error = result->copied.heads != NULL ? 0 : GS_ENOMEM;
     }
     gs_vector_close(&copied);
-    const char *old_region = gs_forms_who_lacks(core, GS_FORM_STORED_IN);
-    if (error == 0 && old_region != NULL) {
-        result->old_region = gs_arena_copy(&command->arena, old_region, strlen(old_region) + 1);
-        error = result->old_region != NULL ? 0 : GS_ENOMEM;
-    }
     return error;
 }
 

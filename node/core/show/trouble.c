@@ -379,7 +379,6 @@ static void add_launch(struct list *list) {
         return;
     }
     const bool has_begun = gs_joining_find_awaited(core) == NULL;
-    const char *older = has_begun ? NULL : gs_forms_who_lacks(core, GS_FORM_MAJORITIES);
     trouble->harmless = trouble->is_notice = true;
     trouble->patience_ms = AGREEMENT_MS;
     DETAIL(trouble, "%s: %s",
@@ -387,9 +386,9 @@ static void add_launch(struct list *list) {
                      : "an `initial` amount can count twice, no type has homes, and named grants cannot be spent",
            keeper.why);
     REMEDY(trouble,
-           "%s%s%sstart %s, or remove the regions that have never run from the trust files; see docs/runbook.md, "
+           "start %s, or remove the regions that have never run from the trust files; see docs/runbook.md, "
            "\"Some regions have never started\"",
-           older != NULL ? "upgrade " : "", older != NULL ? older : "", older != NULL ? ", " : "", region);
+           region);
 }
 
 static void add_held(struct list *list) {

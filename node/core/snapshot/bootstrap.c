@@ -139,7 +139,6 @@ static int begin_with(struct gs_core *core, const struct gs_peer_state *peer, st
     bootstrap->key = peer->key;
     memcpy(bootstrap->region, peer->region, sizeof bootstrap->region);
     gs_rng_bytes(&core->rng, &bootstrap->session, sizeof bootstrap->session);
-    bootstrap->session = GS_SNAPSHOT_KNOWS_FINGERPRINTS << 32 | (uint32_t)bootstrap->session;
     bootstrap->phase = GS_BOOTSTRAP_ASKING;
     return ask(core, &question, update);
 }
@@ -201,8 +200,6 @@ static int take_root(struct gs_core *core, const struct gs_peer_state *peer, str
         return error != 0 ? error : give_up(core, "the log is smaller than a snapshot", update);
     }
     bootstrap->root = *answer;
-    bootstrap->staged.tree.is_whole =
-        !answer->fingerprints; /* leaves of the other form do not fit, and are fetched anew */
     answer->vector = (struct gs_vector){0};
     bootstrap->phase = GS_BOOTSTRAP_FETCHING;
     bootstrap->second_mono_ms = 0;
@@ -215,8 +212,7 @@ static int take_chunk(struct gs_core *core, const struct gs_snapshot *answer, st
     struct gs_buffer stage = {0};
     int error = gs_snapshot_verify_chunk(answer, &bootstrap->root_hash, &bootstrap->key);
     error = error == 0 ? gs_bootstrap_take_chunk(core, answer, &stage) : error;
-    if (error == GS_EGAP && !bootstrap->is_serial) {
-        bootstrap->is_serial = true;
+    if (error == GS_EGAP) {
         return fail(core, "the peer's responses are out of order", 0);
     }
     if (error == 0) {
@@ -358,7 +354,7 @@ static int ask_ahead(struct gs_core *core, struct gs_update *update) {
     struct gs_bootstrap *bootstrap = core->bootstrap;
     uint32_t max = bootstrap->rate > 0 ? 1 : GS_SNAPSHOT_AHEAD; /* under a cap they would come all at once */
     int error = 0;
-    if (bootstrap->asked_nodes[0].alone || bootstrap->is_serial) {
+    if (bootstrap->asked_nodes[0].alone) {
         return 0;
     }
     while (error == 0 && bootstrap->asked && bootstrap->question == GS_SNAPSHOT_WANT && bootstrap->node_count > 0 &&
@@ -435,8 +431,7 @@ static int ask_second(struct gs_core *core, struct gs_update *update) {
             memcmp(&peer->key, &bootstrap->key, sizeof peer->key) == 0) {
             continue;
         }
-        struct gs_compare question = {
-            .op = GS_COMPARE_ASK, .vector = bootstrap->root.vector, .fingerprints = bootstrap->root.fingerprints};
+        struct gs_compare question = {.op = GS_COMPARE_ASK, .vector = bootstrap->root.vector};
         if (!bootstrap->second_asked || bootstrap->second_link != peer->id) {
             gs_rng_bytes(&core->rng, &bootstrap->second_session, sizeof bootstrap->second_session);
         }

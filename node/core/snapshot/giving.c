@@ -79,12 +79,12 @@ int gs_giving_ask(struct gs_core *core, struct gs_peer_state *peer, const struct
     return gs_compares_tick(core, update);
 }
 
-int gs_givings_sealed(struct gs_core *core, const struct gs_digest_trees *trees) {
+int gs_givings_sealed(struct gs_core *core, const struct gs_digest_tree *tree) {
     int error = 0;
     for (int i = 0; error == 0 && i < GS_COMPARES_MAX; i++) {
         struct gs_comparison *c = gs_compares_at(core, i);
         if (c != NULL && c->giving != NULL && c->stage == GS_COMPARING_TREE && !c->giving->written) {
-            error = gs_giving_write(core, &trees->own, &c->giving->besides);
+            error = gs_giving_write(core, tree, &c->giving->besides);
             c->giving->written = true;
             c->giving->lacks_keys = error == GS_EIO;
             error = error == GS_EIO ? 0 : error;
@@ -105,7 +105,7 @@ static struct gs_slice part_of(const struct gs_buffer *whole, uint32_t number) {
 
 int gs_giving_root(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
     struct gs_giving *giving = c->giving;
-    struct gs_snapshot root = {.op = GS_SNAPSHOT_ROOT, .session = c->session, .fingerprints = true};
+    struct gs_snapshot root = {.op = GS_SNAPSHOT_ROOT, .session = c->session};
     if (giving->besides.length > GS_GIVING_BESIDES_MAX) {
         return end_giving(core, c, GS_SNAPSHOT_LARGE, update);
     }

@@ -48,7 +48,7 @@ int gs_giving_ask(struct gs_core *core, struct gs_peer_state *peer, const struct
 int gs_giving_question(struct gs_core *core, struct gs_peer_state *peer, const struct gs_snapshot *question,
                        struct gs_update *update);
 /* Memory is what a tree taken now says: snapshots that wait for one write down the rest. */
-int gs_givings_sealed(struct gs_core *core, const struct gs_digest_trees *trees);
+int gs_givings_sealed(struct gs_core *core, const struct gs_digest_tree *tree);
 /* The session has its tree. */
 int gs_giving_root(struct gs_core *core, struct gs_comparison *c, struct gs_update *update);
 int gs_giving_rebuilt(struct gs_core *core, struct gs_comparison *c, const struct gs_rebuild_slot *slot,

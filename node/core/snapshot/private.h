@@ -37,7 +37,6 @@ struct gs_bootstrap {
      * pipelining keeps a link with high latency busy. */
     struct gs_bootstrap_node ahead[GS_SNAPSHOT_AHEAD];
     uint32_t ahead_count;
-    bool is_serial;           /* no pipelining, because a response has overtaken another, as those of release 0.7 can */
     struct gs_buffer besides; /* owned: the parts of the checkpoint that have arrived */
     uint32_t parts;
     bool in_parts;         /* the requested tree node is one aggregate that arrives in several parts */

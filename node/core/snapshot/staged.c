@@ -83,11 +83,8 @@ static int extract_indexed(const struct gs_core *core, const struct gs_aggregate
     return error;
 }
 
-/* `ret_hash` is the leaf in the format of the sender's tree, which may be older than the format of the summary. */
-static int summarize(const struct gs_core *core, const struct gs_keep_state *state, struct gs_staged_state *added,
-                     gs_hash *ret_hash) {
+static int summarize(const struct gs_core *core, const struct gs_keep_state *state, struct gs_staged_state *added) {
     struct gs_keep_marks *marks = &added->kept.marks;
-    const struct gs_digest_tree *tree = &core->bootstrap->staged.tree;
     struct gs_aggregate *aggregate = NULL;
     int error = gs_aggregate_decode(state->state.bytes, state->state.length, NULL, &aggregate);
     struct gs_cell *cell = error == 0 ? gs_cell_new(state->type, state->id, aggregate) : NULL;
@@ -97,10 +94,6 @@ static int summarize(const struct gs_core *core, const struct gs_keep_state *sta
     cell->updated = state->updated;
     error = gs_cold_mark_unattached(core, cell, marks);
     marks->known = marks->known && !gs_loan_is_recorded(cell); /* only the state shows a loan */
-    *ret_hash = marks->leaf;
-    if (error == 0 && tree->is_whole && marks->has_fingerprint) {
-        error = gs_digest_leaf_of(tree, cell->entry.key, cell->aggregate, ret_hash);
-    }
     error = error == 0 && marks->exists ? extract_indexed(core, cell->aggregate, added) : error;
     gs_cell_free(cell);
     return error == 0 || error == GS_ENOMEM ? error : GS_EFORMAT;
@@ -113,7 +106,6 @@ static void compute_checksum(struct gs_slice state, uint8_t ret_checksum[16]) {
 int gs_staged_add(const struct gs_core *core, struct gs_staged *staged, const gs_digest_path *path,
                   const struct gs_keep_state *state) {
     struct gs_staged_state *added = calloc(1, sizeof *added + state->type.length + 1 + state->id.length);
-    gs_hash hash;
     if (added == NULL) {
         return GS_ENOMEM;
     }
@@ -123,7 +115,7 @@ int gs_staged_add(const struct gs_core *core, struct gs_staged *staged, const gs
                                          .version = state->version,
                                          .updated = state->updated};
     compute_checksum(gs_slice_make(state->state.bytes, state->state.length), added->checksum);
-    int error = summarize(core, state, added, &hash);
+    int error = summarize(core, state, added);
     if (error == 0 && !gs_cold_may_begin(core, &added->kept)) {
         gs_buffer_append(&added->kept.state, state->state.bytes, state->state.length);
         error = added->kept.state.failed;
@@ -132,7 +124,7 @@ int gs_staged_add(const struct gs_core *core, struct gs_staged *staged, const gs
         free_state(added);
         return error;
     }
-    return set(staged, path, added, &hash);
+    return set(staged, path, added, &added->kept.marks.leaf);
 }
 
 bool gs_staged_has(const struct gs_staged *staged, struct gs_slice name, uint64_t version, gs_hlc updated,

@@ -31,13 +31,10 @@ struct gs_backend_request {
     const struct gs_schema_plan *schemas;
     uint32_t schema_count;
     struct gs_slice author;
-    uint32_t feature_level; /* for `old_region` */
 };
 
 struct gs_backend_result {
     struct gs_slice value;
-    char
-        old_region[GS_REGION_NAME_MAX + 1]; /* a region that lacks `feature_level`, or empty; set even after an error */
     /* Of a plan. The writes borrow from the request, and must be submitted as one atomic command. It fails with
      * GS_EVERSIONCONFLICT if the plan is outdated. */
     struct gs_write *writes;

@@ -40,9 +40,8 @@ struct gs_origins_result {
     uint64_t final_ms;     /* no event with an earlier timestamp can still arrive */
     struct gs_shard shard; /* this node's shard */
     /* Only with `stored_in`: the events that so many regions have stored (node/core/waits/copies.h), in the command's
-     * arena, and NULL or the name of a region whose version cannot read a subscription with that setting. */
+     * arena. */
     struct gs_vector copied;
-    const char *old_region;
 };
 
 #endif

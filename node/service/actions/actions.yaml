@@ -67,7 +67,7 @@
       "200":
         description: The definition is in effect. With `dryRun`, it is valid but was not stored.
         content: {application/json: {schema: {$ref: "#/components/schemas/ActionStored"}}}
-    x-problems: [too_large, region_too_old, region_retired, draining, store_outcome_unknown]
+    x-problems: [too_large, region_retired, draining, store_outcome_unknown]
   post:
     operationId: callAction
     tags: [actions]

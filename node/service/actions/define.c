@@ -18,7 +18,6 @@ enum { BODY_DEPTH_MAX = GS_VALUE_DEPTH_MAX };
 struct definitions {
     struct gs_slice sent;   /* the body of a PUT */
     struct gs_slice stored; /* empty if there is none */
-    const char *old_region; /* one that lacks the feature level of `sent`, or empty */
 };
 
 static int take_stored(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -26,13 +25,11 @@ static int take_stored(struct gs_request *request, struct gs_response *response,
     const struct gs_command *command = gs_step_result(request);
     (void)response;
     definitions->stored = command->error == 0 ? command->result.backend.value : (struct gs_slice){0};
-    definitions->old_region = command->result.backend.old_region;
     return command->error == GS_ENOTFOUND && request->method == GS_METHOD_PUT ? 0 : gs_command_fault(command, fault);
 }
 
 /* Reads the action that the path names, and continues with `next`, whose state is a struct definitions. */
-static int await_stored(struct gs_request *request, struct gs_slice sent, uint32_t feature_level, gs_step_fn next,
-                        struct gs_fault *fault) {
+static int await_stored(struct gs_request *request, struct gs_slice sent, gs_step_fn next, struct gs_fault *fault) {
     const struct gs_slice name = request->target.segments[1];
     if (gs_action_check_name(name, &fault->problem) != 0) {
         return fault->problem.code;
@@ -43,8 +40,7 @@ static int await_stored(struct gs_request *request, struct gs_slice sent, uint32
         return gs_fault_set(fault, GS_ENOMEM);
     }
     definitions->sent = sent;
-    command->request.backend =
-        (struct gs_backend_request){.query = GS_BACKEND_ACTION, .name = name, .feature_level = feature_level};
+    command->request.backend = (struct gs_backend_request){.query = GS_BACKEND_ACTION, .name = name};
     gs_step_push(request, next);
     return gs_await_command(request, command, take_stored);
 }
@@ -73,7 +69,7 @@ static int show(struct gs_request *request, struct gs_response *response, struct
 
 int gs_handle_get_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     (void)response;
-    return await_stored(request, (struct gs_slice){0}, 0, show, fault);
+    return await_stored(request, (struct gs_slice){0}, show, fault);
 }
 
 static int remove_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -90,7 +86,7 @@ static int remove_action(struct gs_request *request, struct gs_response *respons
 
 int gs_handle_delete_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     (void)response;
-    return await_stored(request, (struct gs_slice){0}, 0, remove_action, fault);
+    return await_stored(request, (struct gs_slice){0}, remove_action, fault);
 }
 
 static int replace(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -101,11 +97,6 @@ static int replace(struct gs_request *request, struct gs_response *response, str
         gs_action_list_count(gs_gateway_actions(request->service->gateway)) >= GS_ACTIONS_MAX) {
         return gs_problem_set(&fault->problem, GS_ETOOBIG, NULL, "there are already %d actions, which is the maximum",
                               GS_ACTIONS_MAX);
-    }
-    if (changes && definitions->old_region[0] != '\0') {
-        return gs_problem_set(&fault->problem, GS_EOLDREGION, NULL,
-                              "region %s does not support " GS_ONE_KEY_FORM ": upgrade or retire that region",
-                              definitions->old_region);
     }
     response->status = 200;
     gs_json_object(&response->body, NULL);
@@ -126,5 +117,5 @@ int gs_handle_put_action(struct gs_request *request, struct gs_response *respons
         error =
             gs_action_try_compiling(request->service->scripts, &definition, gs_busy_us, &fault->line, &fault->problem);
     }
-    return error != 0 ? error : await_stored(request, document, gs_action_feature_level(&definition), replace, fault);
+    return error != 0 ? error : await_stored(request, document, replace, fault);
 }

@@ -31,7 +31,7 @@
     responses:
       "204":
         description: The revision is in force in this region, and in each other region when its event arrives there.
-    x-problems: [not_found, too_large, rename_conflict, region_too_old, region_retired, draining, store_outcome_unknown]
+    x-problems: [not_found, too_large, rename_conflict, region_retired, draining, store_outcome_unknown]
 /revisions/parts:
   post:
     operationId: storeRevisionPart
@@ -58,7 +58,7 @@
               additionalProperties: false
               required: [part]
               properties: {part: {$ref: "#/components/schemas/RevisionPartName"}}
-    x-problems: [region_too_old, region_retired, draining, store_outcome_unknown]
+    x-problems: [region_retired, draining, store_outcome_unknown]
 /revisions/parts/{part}:
   parameters:
     - {name: part, in: path, required: true, description: "The part's name.", schema: {$ref: "#/components/schemas/RevisionPartName"}, example: "c3a5f1e8b9bca69dcaa3aaf1ceeb01b6"}

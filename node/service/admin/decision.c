@@ -60,7 +60,6 @@ static int make_write(const struct gs_request *request, const struct gs_admin_de
         .actor = request->principal->subject,
         .internal = true,
         .keeps_definition = decision->keeps_definition,
-        .feature_level = decision->feature_level,
         .change_count = 1,
         .changes = change,
     };

@@ -20,8 +20,7 @@ struct gs_admin_decision {
     } beside[GS_DECISION_BESIDE_MAX];
     struct gs_slice reason; /* set as the member `reason`: a text, in canonical encoding; empty: nobody gave one */
     struct gs_precondition precondition;
-    bool keeps_definition;  /* as in gs_write */
-    uint32_t feature_level; /* that every member must have */
+    bool keeps_definition; /* as in gs_write */
 };
 
 /* Writes the decision in the name of the request's subject, and waits until it is stored. Its slices are copied, and

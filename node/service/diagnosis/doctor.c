@@ -197,9 +197,8 @@ static void check_region(const struct examination *all, uint32_t index, struct g
     const int64_t backup_s = gs_item_integer(gs_map_get(report->body, "backupAgeSeconds"));
     if (report->body.length == 0) {
         gs_setup_finding_add(out, region, "region_unchecked",
-                             report->is_linked
-                                 ? "%s has sent no report to %s; its link is failing, or it runs an earlier release"
-                                 : "%s has no direct link to %s",
+                             report->is_linked ? "%s has sent no report to %s; its link is failing"
+                                               : "%s has no direct link to %s",
                              region, own);
         return;
     }

@@ -238,7 +238,7 @@ parameters:
 
       The header has no effect on aggregates without homes. `claim` has no effect with a player token, and moves no home
       in a dry run, in a retry that returns an earlier result, or if the change's `once` name is already used. Each event
-      of a batch that is not atomic claims separately. A node of release 0.7 or earlier rejects `claim` with status 400.
+      of a batch that is not atomic claims separately.
     schema: {type: string, enum: [borrow, claim]}
   ReplayOnly:
     name: replayOnly

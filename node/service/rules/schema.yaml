@@ -277,7 +277,7 @@ SchemaSet:
     warnings:
       type: array
       description: >-
-        Present if the schema may not have the intended effect. `region_too_old` does not occur.
+        Present if the schema may not have the intended effect.
         `access_rule_ineffective` describes an access rule that may admit nobody; its `region` is the
         region that responds. `access_removal_unsafe` likewise describes a rule whose field players can write, so that a
         concurrent write can undo the removal of a player.
@@ -287,7 +287,7 @@ SchemaSet:
         additionalProperties: false
         required: [code, region, detail]
         properties:
-          code: {type: string, enum: [region_too_old, access_rule_ineffective, access_removal_unsafe, access_rule_shared_map]}
+          code: {type: string, enum: [access_rule_ineffective, access_removal_unsafe, access_rule_shared_map]}
           region: {$ref: "#/components/schemas/Region"}
           detail: {type: string}
     contradictions:

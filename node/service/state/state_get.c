@@ -28,9 +28,7 @@ static int answer_view(struct gs_request *request, struct gs_response *response,
     if (!gs_request_if_match(request, view->etag)) {
         return gs_fault_set(fault, GS_EPRECONDITION);
     }
-    /* The name alone, which version 0.1 gave out, does not say which names of renamed fields the client has. */
-    bool is_cached = gs_request_if_none_match(request, (const char *)view->tag.bytes) ||
-                     (view->aliases == 0 && gs_request_if_none_match(request, view->etag));
+    const bool is_cached = gs_request_if_none_match(request, (const char *)view->tag.bytes);
     response->cache_level = request->view_level;
     gs_response_view(response, is_cached ? 304 : 200, gs_request_take_view(request));
     return 0;

@@ -88,8 +88,8 @@ static bool etag_valid(struct gs_slice tag) {
     return true;
 }
 
-/* Is it the tag of the state that `etag` names? One of version 0.1 is that name alone; today a dot and what its reader
- * had seen come after it. */
+/* True if this is a tag of the state that `etag` names. The name may be followed by a dot and a causal context, which
+ * the tags of volatile aggregates lack. */
 static bool tag_names(struct gs_slice tag, const char *etag) {
     size_t length = GS_ETAG_SIZE - 2;
     return tag.length > length && memcmp(tag.bytes, etag, length) == 0 &&

@@ -138,9 +138,6 @@ static int change(struct gs_queue_call *call, struct gs_queue *queue, struct gs_
     gs_queue_settings_limit(&settings, call->who);
     const struct gs_queue_settings before = queue->settings;
     error = replace_settings(call, queue, settings, is_new);
-    if (error == 0 && before.stored_in == 0) {
-        error = gs_queue_check_versions(queue, call->problem);
-    }
     const bool is_repeated = error == 0 && queue->ours && are_equal(&before, &queue->settings);
     const enum gs_queue_part part = is_repeated ? GS_QUEUE_PLACE : GS_QUEUE_ALL;
     error = error == 0 ? gs_queue_store(queue, part, call->who->subject, call->problem) : error;

@@ -222,15 +222,6 @@ int gs_queue_check_held(struct gs_queue *queue, const gs_origin *origin, uint64_
     return error;
 }
 
-int gs_queue_check_versions(struct gs_queue *queue, struct gs_problem *problem) {
-    const int error = queue->settings.stored_in > 0 ? gs_queue_begin_read(queue) : 0;
-    const char *region = error == 0 && queue->settings.stored_in > 0 ? queue->names->result.origins.old_region : NULL;
-    return region == NULL
-               ? error
-               : gs_problem_set(problem, GS_EOLDREGION, "/storedIn",
-                                "region %s does not support storedIn: upgrade or retire that region", region);
-}
-
 static uint64_t hash_aggregate(const struct gs_queue *queue, const struct gs_event_change *change) {
     uint8_t name[2 * GS_ID_BYTES_MAX + 1];
     uint64_t hash = 0;

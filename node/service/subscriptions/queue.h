@@ -131,8 +131,6 @@ int gs_queue_next(struct gs_queue *queue);
 /* Determines whether the setting `storedIn` holds the event back. It needs a read transaction, and uses the
  * confirmations that had arrived when that began. */
 int gs_queue_check_held(struct gs_queue *queue, const gs_origin *origin, uint64_t seq, bool *ret_held);
-/* Returns GS_EOLDREGION, with a problem, if some region's version cannot read queue->settings. */
-int gs_queue_check_versions(struct gs_queue *queue, struct gs_problem *problem);
 /* Adds the event that gs_queue_next has found to the events in progress. Returns 0 or GS_ENOMEM. */
 int gs_queue_meet(struct gs_queue *queue);
 /* Looks up an event by its id, and fills in its position and the aggregates that it changed. Returns GS_ENOTFOUND if

@@ -56,7 +56,7 @@
       "201":
         description: The subscription was created.
         content: {application/json: {schema: {$ref: "#/components/schemas/Subscription"}}}
-    x-problems: [too_large, region_retired, region_too_old]
+    x-problems: [too_large, region_retired]
   delete:
     operationId: deleteSubscription
     x-lane: worker

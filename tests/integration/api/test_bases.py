@@ -107,7 +107,7 @@ class Bases(Together):
         for bad in ("", "-1", "x", '"x"', tag[:-1], tag[:33] + '.x"', '"' + "0" * 32 + tag[33:]):
             answer = self.call(EU, "PUT", {"a": 1}, Base_Version=bad or '""')
             self.refused(answer, 400, "invalid_argument", "Base-Version")
-        # Of an earlier release, or of too many origins: good for as long as nobody writes.
+        # Of too many origins: good for as long as nobody writes.
         self.refused(self.call(EU, "PUT", {"a": 1}, Base_Version=name), 409, "version_conflict", "Base-Version")
         now = self.call(EU, "GET").headers["etag"][:33] + '"'
         self.assertEqual(self.call(EU, "PUT", {"gold": 3}, If_Match=now, Base_Version=now).json["state"], {"gold": 3})

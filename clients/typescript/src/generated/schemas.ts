@@ -289,9 +289,9 @@ export type SchemaField = { type: FieldType; value?: "string" | "integer" | "num
     keep?: number; min?: Int; max?: Int; initial?: Int; was?: string; index?: boolean; maxGain?: { by: number;
     perSeconds: number }; transitions?: { [key: string]: string[] } };
 export type SchemaSet = { aggregateType: Name; schema: Schema; dryRun: boolean; checked: Count; complete: boolean;
-    contradicting: Count; warnings?: Array<{ code: "region_too_old" | "access_rule_ineffective"
-    | "access_removal_unsafe" | "access_rule_shared_map"; region: Region; detail: string }>; contradictions: Array<{
-    aggregateId: Name; violations: Violation[] }> };
+    contradicting: Count; warnings?: Array<{ code: "access_rule_ineffective" | "access_removal_unsafe"
+    | "access_rule_shared_map"; region: Region; detail: string }>; contradictions: Array<{ aggregateId: Name;
+    violations: Violation[] }> };
 export type Schemas = { items: Array<{ aggregateType: Name; schema: Schema }> };
 export type Shard = { index: number; count: number; split?: string };
 export type Signature = "valid" | "invalid" | "unknown_key";
