@@ -163,7 +163,7 @@ func (l *Live) Run(ctx context.Context, handlers Handlers) error {
 			candidates = c.regions
 		} else if candidates = without(candidates, region); len(candidates) == 0 {
 			return &Problem{Status: http.StatusNotFound, Code: "unknown_route", Detail: region.stream +
-				" serves no WebSocket; enable STREAM_ADDR, or set Region.Stream for a node before release 0.4"}
+				" serves no WebSocket; see STREAM_ADDR"}
 		}
 		if a.class == final {
 			return a.err

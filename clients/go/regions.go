@@ -14,8 +14,7 @@ import (
 type Region struct {
 	// URL is the HTTP address, such as "https://eu.example".
 	URL string
-	// Stream is the WebSocket address. The default is URL followed by /stream. Only a node before release 0.4 needs
-	// another address.
+	// Stream is the WebSocket address. The default is URL followed by /stream.
 	Stream string
 }
 

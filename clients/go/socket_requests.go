@@ -17,8 +17,6 @@ const (
 	minSilence     = 500 * time.Millisecond
 )
 
-var errNoRequests = errors.New("the node does not serve requests over the WebSocket")
-
 // fitsSocket excludes messages that would make the node close the connection, which other calls share. Over HTTP, the
 // node rejects only the invalid request. A take that waits also uses HTTP, because a WebSocket request cannot be
 // canceled, and the node would lease events to a stopped worker.
@@ -65,14 +63,10 @@ func (c *Client) openRequestSocket(r *region) {
 	defer r.mutex.Unlock()
 	close(r.opening)
 	r.socket, r.opening = s, nil
-	switch err {
-	case nil:
+	if err == nil {
 		r.openFailures = 0
 		go s.dispatch()
-	case errNoRequests: // The node may be upgraded later.
-		r.reopenAt = time.Now().Add(time.Minute)
-		r.openFailures++
-	default:
+	} else {
 		r.reopenAt = time.Now().Add(doubled(250*time.Millisecond, r.openFailures, 30*time.Second))
 		r.openFailures++
 	}
@@ -103,7 +97,7 @@ func (c *Client) dialAndProbe(r *region) (*socket, error) {
 			}
 			return s, nil
 		} else if err == nil && m.Error != nil {
-			err = errNoRequests
+			err = m.Error
 		}
 	}
 	s.close(err, false)

@@ -19,7 +19,6 @@ NOTICE = "// Generated from the OpenAPI document by generate.py. Do not edit.\n"
 # CallOptions in src/calls.ts declares these headers for all operations. The client sets Causal-Token itself.
 COMMON_HEADERS = ("Causal-Token", "Causal-Wait", "X-Request-Id", "Audit-Reason", "traceparent", "Shard", "shard")
 COMMA_SEPARATED = ("fields", "members")
-EVENT_SCHEMAS = ("NewChange", "NewEvent", "NewEventOverSeveral", "BatchedEvent", "NewEventBatch", "NewEvents")
 
 
 def wrap(text: str, indent: int = 0) -> str:
@@ -129,29 +128,10 @@ def write_operations(document: Json) -> Iterator[str]:
     yield "export const ROUTES = {\n" + "".join(routes) + "} as const;\n"
 
 
-def keep_released_types(document: Json) -> None:
-    """Keeps programs for release 0.3 compiling where the API has become wider.
-
-    The event types still require `aggregateId`; copies with the suffix `WithPrefix` also allow `prefix`. The result of
-    a rollback omits the empty response, which only a retry gets, after its event was removed from the history.
-    """
-    def refer_to_copies(value: Json) -> Any:
-        return json.loads(re.sub(f'(/schemas/(?:{"|".join(EVENT_SCHEMAS)}))"', r'\1WithPrefix"', json.dumps(value)))
-
-    schemas = document["components"]["schemas"]
-    for name in EVENT_SCHEMAS:
-        schemas[name + "WithPrefix"] = refer_to_copies(schemas[name])
-        if schemas[name].get("properties", {}).pop("prefix", None):
-            schemas[name]["required"].append("aggregateId")
-    document["paths"] = refer_to_copies(document["paths"])
-    del document["paths"]["/state/{type}/{id}/rollback"]["post"]["responses"]["204"]
-
-
 def main() -> None:
     if len(sys.argv) not in (2, 3):
         sys.exit(__doc__)
     document = json.loads(pathlib.Path(sys.argv[1]).read_text(encoding="utf-8"))
-    keep_released_types(document)
     folder = pathlib.Path(sys.argv[2]) if len(sys.argv) > 2 else pathlib.Path(__file__).parent / "src" / "generated"
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "schemas.ts").write_text("".join(write_schemas(document)), encoding="utf-8")

@@ -49,7 +49,7 @@ struct gs_link {
     /* The message that makes the I/O thread close the WebSocket. It is allocated in advance, so that closing cannot
      * fail. */
     struct gs_message *abort;
-    bool serves, renewing;
+    bool renewing;
     bool is_missing; /* the latest handshake found a node that serves no WebSocket at this address */
     uint64_t token_serial;
     uint64_t busy_since_ms; /* when opening or token renewal began */

@@ -82,7 +82,7 @@ static void open_link(struct gs_async *client, struct gs_link *link) {
     link->state = GS_LINK_OPENING;
     link->id = id;
     link->abort = abort;
-    link->serves = link->renewing = link->is_missing = false;
+    link->renewing = link->is_missing = false;
     link->token_serial = client->loop->token_serial;
     link->busy_since_ms = link->received_ms = link->pinged_ms = gs_system_ms();
     gs_async_schedule(client, link->received_ms + OPEN_MS);
@@ -146,7 +146,7 @@ uint64_t gs_link_prepare(struct gs_async *client, struct gs_link *link) {
         open_link(client, link);
     }
     send_token(client, link);
-    if (link->state == GS_LINK_CLOSED || (link->state == GS_LINK_OPEN && !link->serves)) {
+    if (link->state == GS_LINK_CLOSED || (link->state == GS_LINK_OPEN && client->loop->http_only)) {
         return GS_NEVER;
     }
     return link->state == GS_LINK_OPEN && !link->renewing ? 0 : link->busy_since_ms + CALLS_WAIT_MS;
@@ -199,8 +199,8 @@ static void reject_if_all_missing(struct gs_async *client) {
         client->links[i].is_missing = false; /* a later query tries every region again */
     }
     struct gs_client_response response = {.status = 404};
-    gs_text_add(&response.body, "{\"status\":404,\"code\":\"unknown_route\",\"detail\":\"no region serves a WebSocket: "
-                                "enable STREAM_ADDR, or set the option streams for a node before release 0.4\"}");
+    gs_text_add(&response.body, "{\"status\":404,\"code\":\"unknown_route\",\"detail\":\"no region serves a WebSocket; "
+                                "see STREAM_ADDR\"}");
     gs_queries_reject(client, &response);
     gs_client_response_close(&response);
 }
@@ -238,7 +238,7 @@ static void note_name(struct gs_link *link, struct gs_json_part response) {
             gs_json_decode(items.value, &name);
         }
     }
-    if (link->serves && !name.failed) {
+    if (!name.failed) {
         gs_region_set_name(link->region, gs_text_or_empty(&name));
     }
     free(name.bytes);
@@ -248,14 +248,13 @@ static void handle_text(struct gs_async *client, struct gs_link *link, struct gs
                         struct gs_json_part body) {
     bool is_general_error = gs_json_is_name(kind, "error") && gs_json_at(body, "/id").at == NULL &&
                             !gs_json_is_text(gs_json_at(body, "/field"), "/unsubscribe");
-    if (link->state == GS_LINK_PROBING && (gs_json_is_name(kind, "response") || is_general_error)) {
-        link->serves = !is_general_error;
+    if (link->state == GS_LINK_PROBING && gs_json_is_name(kind, "response")) {
         note_name(link, body);
         become_ready(client, link);
     } else if (gs_json_is_name(kind, "response")) {
         gs_call_receive_response(client, body);
-    } else if (is_general_error && link->renewing) {
-        gs_link_close(client, link, false);
+    } else if (is_general_error && (link->renewing || link->state == GS_LINK_PROBING)) {
+        gs_link_close(client, link, !link->renewing);
     } else if (gs_json_is_name(kind, "notice") && gs_json_is_text(gs_json_at(body, "/code"), "token_accepted")) {
         become_ready(client, link);
     } else if (gs_json_is_name(kind, "notice") && gs_json_is_text(gs_json_at(body, "/code"), "token_expires")) {

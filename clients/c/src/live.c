@@ -134,7 +134,7 @@ static int deliver(struct gs_live *live, int (*heard)(void *context, const char 
     struct gs_json_items events = gs_json_items(gs_json_at(gs_json_whole(gs_text_or_empty(&live->page)), "/events"));
     struct gs_json_items cursors = gs_json_items(gs_json_at(gs_json_whole(gs_text_or_empty(&live->page)), "/cursors"));
     for (uint32_t i = 0; gs_json_next(&events); i++) {
-        bool has_cursor = gs_json_next(&cursors) && cursors.value.length > 2; /* older nodes send none */
+        bool has_cursor = gs_json_next(&cursors) && cursors.value.length > 2;
         struct gs_json_part id = gs_json_at(events.value, "/eventId");
         uint64_t event = gs_text_hash(id.at, id.length);
         if (i < live->heard || !is_new(live, event)) {

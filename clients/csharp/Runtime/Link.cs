@@ -19,7 +19,6 @@ namespace GlobalState
     internal sealed class Link
     {
         private const int OpeningWaitMs = 1000;
-        private const int UnsupportedMs = 5 * 60 * 1000; // The node may have been upgraded after this time.
         private readonly object gate = new object();
         private readonly Suspension reopening = new Suspension();
         private readonly List<LiveSocket> liveSockets = new List<LiveSocket>();
@@ -160,7 +159,7 @@ namespace GlobalState
                 return socket;
             }
             socket.Dispose();
-            reopening.Begin(socket.IsUnsupported ? UnsupportedMs : 0);
+            reopening.Begin();
             return null;
         }
 

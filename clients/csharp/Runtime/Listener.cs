@@ -45,8 +45,8 @@ namespace GlobalState
                 if (!Handshake.IsMissing(cause))
                     missing.Remove(link);
                 else if (missing.Add(link) && missing.Count == dispatcher.Links.Length)
-                    throw Routing.Problem(404, "unknown_route", $"{link.Region.Stream} serves no WebSocket: enable " +
-                        "STREAM_ADDR, or give the Region a stream address for a node before release 0.4");
+                    throw Routing.Problem(404, "unknown_route",
+                        $"{link.Region.Stream} serves no WebSocket; see STREAM_ADDR");
                 if (cause == null)
                     continue;
                 query.OnDisconnect?.Invoke(cause);

@@ -8,9 +8,7 @@ namespace GlobalState
     /// <summary>The addresses of one region.</summary>
     public sealed class Region
     {
-        /// <summary>
-        /// The default stream address is the URL followed by /stream. Only a node before release 0.4 needs another.
-        /// </summary>
+        /// <summary>The default stream address is the URL followed by /stream.</summary>
         public Region(string url, string stream = null)
         {
             Uri http = Parse(url, "http", nameof(url));

@@ -35,10 +35,7 @@ namespace GlobalState
 
         public bool IsClosed => closed;
 
-        /// <summary>True if the node rejected the first request because it serves none on a WebSocket.</summary>
-        public bool IsUnsupported { get; private set; }
-
-        /// <summary>Starts receiving, and returns whether the node serves requests.</summary>
+        /// <summary>Starts receiving, and returns whether the node has responded to a first request.</summary>
         public async Task<bool> StartAsync(Link link, Action onTokenExpires, CancellationToken cancel)
         {
             Timing.Abandon(ReceiveAsync(onTokenExpires));
@@ -146,12 +143,11 @@ namespace GlobalState
             }
         }
 
-        // An error without an id rejects either the first request (release 0.2) or a new token.
+        // An error without an id rejects either the first request or a new token.
         private void Reject(Json problem)
         {
             lock (gate)
             {
-                IsUnsupported = !proven;
                 if (proven && renewals.Count == 0)
                     return;
             }

@@ -176,12 +176,6 @@ function headerOf(id: OperationId, name: string): string | undefined {
         : headerNames.find((each) => argumentOf(each) === name);
 }
 
-/** True if the operation accepts this argument beside its path and body. */
-export function hasOption(id: OperationId, name: string): boolean {
-    const [, , parameters]: Route = ROUTES[id];
-    return ["signal", "timeout", "via", ...parameters].includes(name) || headerOf(id, name) !== undefined;
-}
-
 /** Assigns each argument to the path, the query, a header or the body. */
 function bind(id: OperationId, args: Record<string, unknown>): { path: string; options: RequestOptions } {
     const [, template, parameters, headerNames, hasBody]: Route = ROUTES[id];

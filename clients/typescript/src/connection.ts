@@ -209,8 +209,7 @@ export class Connection {
     }
 
     #endAsMissing(): void {
-        const advice = "enable STREAM_ADDR, or give the region as { url, stream } for a node before release 0.4";
-        const cause = problem(404, "unknown_route", `${this.region.stream} serves no WebSocket; ${advice}`);
+        const cause = problem(404, "unknown_route", `${this.region.stream} serves no WebSocket; see STREAM_ADDR`);
         this.#end(cause, { missing: true });
     }
 
@@ -313,10 +312,8 @@ export class Connection {
             this.#listener?.message(message);
         } else if (this.#renewing) { // later messages would run with the old token
             this.#end(this.#error(`rejected the new token (${error.code})`), { served: false });
-        } else if (this.#awaited.size > 0) { // a node of release 0.2 supports only live queries
-            this.#served = false;
-            this.#awaited.clear();
-            this.#advance();
+        } else if (this.#awaited.size > 0) {
+            this.#fail(`rejected a message (${error.code})`);
         }
     }
 

@@ -3,12 +3,10 @@ import type {
     Entries, EntriesWanted, Event, EventBatch, EventOverSeveral, Feed, Free, History, Int, NewEvent, NewEventBatch,
     NewEventOverSeveral, Op, Patch, State, StateList, Subscribe,
 } from "./api.js";
-import {
-    type Arguments, type CallOptions, Calls, hasOption, type Methods, type OperationId, type RequestOptions, type Route,
-} from "./calls.js";
+import { type Arguments, type CallOptions, Calls, type Methods, type OperationId, type RequestOptions } from "./calls.js";
 import type { WebSocketType } from "./connection.js";
 import { eachShard, type EachShardOptions, type ShardPosition } from "./each_shard.js";
-import { type Operations, ROUTES } from "./generated/operations.js";
+import type { Operations } from "./generated/operations.js";
 import type { PastState } from "./generated/schemas.js";
 import { Layout, type Shard, SHARDS_MAX } from "./layout.js";
 import { Live } from "./live.js";
@@ -128,7 +126,6 @@ export class GlobalState {
     readonly #shards: Shards;
     readonly #shardClients = new Map<Shard, GlobalState>();
     readonly #calls: Calls;
-    readonly #warned = new Set<string>();
 
     constructor(options: Options) {
         this.#shards = (options as { [SHARDS]?: Shards })[SHARDS] ?? shardsOf(options);
@@ -302,21 +299,8 @@ export class GlobalState {
         this.#shards.close();
     }
 
-    /** Version 0.2 ignored unknown options, so they cause a warning instead of an error. */
     #invoke(id: OperationId, options: object, args: object): Promise<Reply> {
-        const [, , query, headers]: Route = ROUTES[id];
-        const applicable = Object.entries(options).filter(([name, value]) => {
-            if (SHARED_OPTIONS.has(name)) {
-                return query.includes(name) || headers.includes(SHARED_OPTIONS.get(name) ?? "");
-            }
-            const isKnown = value === undefined || hasOption(id, name);
-            if (!isKnown && !this.#warned.has(`${id} ${name}`)) {
-                this.#warned.add(`${id} ${name}`);
-                console.warn(`globalstate: ${id} has no option "${name}", which is ignored`);
-            }
-            return isKnown;
-        });
-        return this.#calls.invoke(id, { ...Object.fromEntries(applicable), ...args });
+        return this.#calls.invoke(id, { ...options, ...args });
     }
 }
 
@@ -343,14 +327,6 @@ function shardsOf(options: Options): Shards {
     });
     return new Shards(layout, layout.count === 0 ? layout.first : undefined);
 }
-
-/** Programs pass one options object to both reads and writes, so a method ignores these where they do not apply. Each
- * value is the option's header. */
-const SHARED_OPTIONS = new Map([
-    ["idempotencyKey", "Idempotency-Key"], ["wait", "Wait"], ["storedIn", "Stored-In"], ["ifMatch", "If-Match"],
-    ["ifNoneMatch", "If-None-Match"], ["baseVersion", "Base-Version"], ["fields", ""], ["limit", ""], ["cursor", ""],
-    ["home", "Home"],
-]);
 
 async function unlessMissing(reply: Promise<Reply>): Promise<Reply | null> {
     try {

@@ -8,7 +8,7 @@ const REST_MAX_MS = 30_000;
 export interface RegionAddress {
     /** Where it takes requests: `https://eu.example`. */
     url: string;
-    /** The WebSocket address. The default is `url` followed by `/stream`. Only a node before 0.4 needs another. */
+    /** The WebSocket address. The default is `url` followed by `/stream`. */
     stream?: string;
 }
 

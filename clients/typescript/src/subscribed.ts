@@ -173,7 +173,7 @@ export class Subscribed<T> implements Subscription<T> {
         this.#clocks.clear();
         this.states.clear();
         for (const item of items) {
-            this.#keep(item, { vectorClock: item.vectorClock ?? {}, version: item.version }); // older nodes send none without a state
+            this.#keep(item, { vectorClock: item.vectorClock, version: item.version });
         }
         this.cursor = cursor;
         this.#settle();

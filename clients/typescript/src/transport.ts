@@ -18,7 +18,6 @@ const REOPEN_MS = 250; // after a WebSocket that served no requests; doubled eac
 const REOPEN_MAX_MS = 30_000;
 const REPLACED_MS = 1000; // doubled for each replacement
 const REPLACED_MEMORY_MS = 300_000;
-const LOST = { code: "causal_token_lost", type: "urn:globalstate:problem:causal_token_lost" };
 
 export type TokenSource = () => string | undefined | Promise<string | undefined>;
 
@@ -239,12 +238,12 @@ export class Transport {
     }
 
     /** A WebSocket does not report the status of its handshake, so a plain request asks if the route exists. A node
-     * that serves it also returns 404, but with a `field`, or before release 0.4 without a `requestId`. */
+     * that serves it also returns 404, but with a `field`. */
     async #lacksStream(region: Region, signal: AbortSignal): Promise<boolean> {
         // With a token, a browser would send a preflight request, which fails for a route that does not exist.
         const reply = await this.#fetch(region, { ...STREAM, signal }, {}, undefined, ATTEMPT_MS).catch(() => undefined);
-        const { code, field, requestId } = (reply?.body ?? {}) as Record<string, unknown>;
-        return code === "unknown_route" && field === undefined && requestId !== undefined;
+        const { code, field } = (reply?.body ?? {}) as Record<string, unknown>;
+        return code === "unknown_route" && field === undefined;
     }
 
     #link(region: Region): Link {
@@ -278,8 +277,8 @@ export class Transport {
         const headers: Call["headers"] =
             carried === undefined ? { ...call.headers } : { ...call.headers, "Causal-Token": carried };
         const ms = Math.max(1, Math.min(ATTEMPT_MS + call.waitMs, end - Date.now()));
-        // In a browser, the header needs a preflight request, which release 0.1 rejects and a token causes anyway.
-        if (connection !== undefined || !("origin" in globalThis) || (token && region.name) || call === ROOM) {
+        // In a browser, the header needs a preflight request, which a token causes anyway.
+        if (connection !== undefined || !("origin" in globalThis) || token || call === ROOM) {
             const deadline = `deadline=${Math.ceil(ms - Math.min(WAY_BACK_MAX_MS, ms / 5))}`;
             headers["Prefer"] = headers["Prefer"] ? `${headers["Prefer"]}, ${deadline}` : deadline;
         }
@@ -293,9 +292,6 @@ export class Transport {
             if (!call.signal?.aborted && !connection?.hasEnded && !isExcused) {
                 region.failed();
             }
-            if (connection === undefined && region.name) {
-                region.name = undefined; // a browser cannot send the header to a node before release 0.5
-            }
             return { error, unsure: wasSent(error), pauseMs: 0 };
         }
         region.name = reply.headers["idempotency-region"] ?? region.name;
@@ -304,9 +300,8 @@ export class Transport {
             return { error: new Error(`the response of ${region.url} is not JSON`), unsure: true, pauseMs: 0 };
         }
         const { code, causalToken: rest } = (reply.status === 409 && reply.body || {}) as Partial<ProblemDocument>;
-        // For clients of release 0.4, a node can report a lost token as `not_caught_up` with a `causalToken`.
-        if ((code === LOST.code || code === "not_caught_up") && carried !== undefined && rest && rest !== carried) {
-            const error = new Problem({ ...reply.body as ProblemDocument, ...LOST });
+        if (code === "causal_token_lost" && carried !== undefined && rest && rest !== carried) {
+            const error = new Problem(reply.body as ProblemDocument);
             this.regions.repair(carried, rest, error);
             return { error, unsure: false, pauseMs: 0, isRepaired: true };
         }

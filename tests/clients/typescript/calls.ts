@@ -68,7 +68,7 @@ test("every operation that an application can send has a builder", () => {
     }
 });
 
-test("options reach the request, and an unknown option is reported", async (context) => {
+test("options reach the request, and an unknown option is reported", async () => {
     const [gs, sent] = mock();
     await gs.listStates("item", { where: ["/a=1", "/b>2"], order: "-/b", prefix: "x y" });
     await gs.getState("player", "a/b", { atVersion: 3, fields: ["/a", "/b"] });
@@ -80,14 +80,10 @@ test("options reach the request, and an unknown option is reported", async (cont
     await assert.rejects(gs.api.listStates({ type: "item", ...{ atVersion: 1 } as object }), /has no option "atVersion"/);
     await assert.rejects(gs.api.getSchema({} as { type: string }), /requires "type"/);
     await assert.rejects(gs.patchState("a", "b", gain, { idempotencyKey: "a\nb" }), /Idempotency-Key must be/);
+    await assert.rejects(gs.getState("player", "ada", { storedIn: 2 } as object), /getState has no option "storedIn"/);
+    await assert.rejects(gs.listStates("item", { atVersion: 1 } as object), /listStates has no option "atVersion"/);
+    await assert.rejects(gs.patchState("a", "b", gain, { baseVersion: "e" } as object), TypeError);
     assert.equal(sent.length, 4);
-    await gs.getState("player", "ada", { storedIn: 2 } as object);
-    const warn = context.mock.method(console, "warn", () => undefined);
-    await gs.listStates("item", { atVersion: 1 } as object);
-    await gs.listStates("item", { atVersion: 1 } as object);
-    assert.equal(sent.at(-1)?.url, "eu/state/item");
-    assert.deepEqual(warn.mock.calls.map((call) => call.arguments),
-        [['globalstate: listStates has no option "atVersion", which is ignored']]);
 });
 
 test("integers keep their value, and everything else is plain JSON", () => {

@@ -159,9 +159,10 @@ test("no cursor leads back to volatile states: they come anew", async () => {
     live.close();
 });
 
-test("a snapshot may have names alone", async () => {
+test("a snapshot may have no states", async () => {
     const { live, connection } = await follow({ content: "none" });
-    connection.say("snapshot", { items: [{ aggregateType: "player", aggregateId: "ada", version: 1 }], more: false, cursor: "c1" });
+    const items = [{ aggregateType: "player", aggregateId: "ada", version: 1, vectorClock: { eu: 1 } }];
+    connection.say("snapshot", { items, more: false, cursor: "c1" });
     assert.equal(live.cursor, "c1");
     live.close();
 });

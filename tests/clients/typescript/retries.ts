@@ -181,8 +181,9 @@ test("a caller's signal ends the waiting", async (t) => {
     await assert.rejects(client([near]).getState("player", "ada", { signal: end.signal }), /enough/);
 });
 
-test("not_caught_up with a causalToken is reported once as a lost token", async (t) => {
-    const near = await region(t, refusal(409, "not_caught_up"), refusal(409, "not_caught_up", { causalToken: "rest" }));
+test("a lost token is reported once, and not_caught_up is retried", async (t) => {
+    const near = await region(t, refusal(409, "not_caught_up", { causalToken: "other" }),
+        refusal(409, "causal_token_lost", { causalToken: "rest" }));
     const gs = client([near]);
     gs.causalToken = "lost";
     await assert.rejects(gs.patchState("player", "ada", increment), { code: "causal_token_lost" });
@@ -190,14 +191,13 @@ test("not_caught_up with a causalToken is reported once as a lost token", async 
     assert.deepEqual(near.heard.map(({ headers }) => headers["causal-token"]), ["lost", "lost", "rest"]);
 });
 
-test("a browser sends a deadline only with a token, and to a region that has a name", async (t) => {
+test("a browser sends a deadline only with a token", async (t) => {
     Object.assign(globalThis, { origin: "https://game.example" });
     t.after(() => Reflect.deleteProperty(globalThis, "origin"));
-    const named = { headers: { "Idempotency-Region": "mock" } };
-    const near = await region(t, {}, named, {}, named);
+    const near = await region(t, {});
     const [player, visitor] = [client([near]), client([near], { token: "" })];
-    for (const gs of [player, player, player, visitor, visitor]) {
+    for (const gs of [player, visitor]) {
         await gs.getState("player", "ada");
     }
-    assert.deepEqual(near.heard.map(({ headers }) => "prefer" in headers), [false, false, true, false, false]);
+    assert.deepEqual(near.heard.map(({ headers }) => "prefer" in headers), [true, false]);
 });

@@ -99,7 +99,7 @@ test("a write on a connection that ends is retried in the same region with the s
     assert.equal([...node.keys].filter(Boolean).length, 1);
 });
 
-test("a node of release 0.2 gets requests over HTTP", async (t) => {
+test("calls use HTTP if the WebSocket rejects its first messages", async (t) => {
     const { gs, node } = mock(t, (_, socket) => socket.reply({ error: { code: "invalid_argument" } }));
     await gs.getState("player", "ada");
     await gs.getState("player", "ada");

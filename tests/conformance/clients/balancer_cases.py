@@ -97,7 +97,7 @@ class RegionNames:
         self.assertEqual(self.sent(is_empty_read), self.requests[:self.requests.index(self.sent(is_action)[0])])
 
     def test_node_without_a_name(self: Any) -> None:
-        """A browser could not send the header to release 0.4. A token need not be allowed to read."""
+        """A token need not be allowed to read."""
         driver = self.connect(proxies=[self.near])
         self.faults.always(is_empty_read, reply(problem(403, "forbidden")))
         self.add(driver).ok()

@@ -435,16 +435,13 @@ class WebSocketCalls(Calls, Case):
         self.near.open_stream()
         self.wait_for_web_socket(driver)
 
-    def test_node_without_web_socket_requests(self):
-        error = {"error": problem(400, "invalid_argument").body}  # the reply of release 0.2
+    def test_http_if_the_web_socket_rejects_its_first_messages(self):
+        error = {"error": problem(400, "invalid_argument").body}
         self.message_faults.always(lambda message: "request" in message or "token" in message,
                                    lambda stream, _: stream.to_client(error))
         self.near.open()
         driver = self.client([self.near])
-        listener = driver.start("listen", type=self.type, content="state")
-        listener.expect("snapshot", lambda: listener.of_kind("snapshot"))
         self.assertEqual([self.increment(driver).value() for _ in range(3)], [1, 2, 3])
-        listener.expect("change", lambda: any(change["value"] == "3" for change in listener.of_kind("change")))
 
     def test_idle_take_outlasts_the_attempt_timeout(self):
         self.subscribe()
@@ -616,12 +613,11 @@ class OneAddress(LiveCase):
         return {"url": proxy.address["url"]}
 
     def open_without_streams(self, proxies):
-        """These regions respond as a node before 0.4 does."""
+        """These regions respond as a node with STREAM_ADDR=off does."""
         for proxy in self.proxies:
             proxy.open_http()
         for proxy in proxies:
             proxy.stream_rejection = problem(404, "unknown_route")
-            proxy.stream_rejection.body["requestId"] = "1"
         return self.client()
 
     def test_web_socket_is_at_the_url(self):

@@ -74,7 +74,7 @@ export interface Operations {
     /** Write events: `POST /events`. */
     postEvents: { arguments: { idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined;
         wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | "claim" | undefined;
-        idempotencyRegion?: string | undefined; prefer?: string | undefined; body: Api.NewEventsWithPrefix };
+        idempotencyRegion?: string | undefined; prefer?: string | undefined; body: Api.NewEvents };
         result: Api.WrittenEvents | Api.EventBatch };
     /** List an aggregate's events: `GET /events/{type}/{id}`. */
     getHistory: { arguments: { type: Api.Name; id: Api.Name; from?: string | undefined; to?: string | undefined;
@@ -252,7 +252,8 @@ export interface Operations {
     rollBackState: { arguments: { type: Api.Name; id: Api.Name; dryRun?: "true" | "false" | undefined;
         idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined; wait?: number
         | undefined; storedIn?: number | undefined; home?: "borrow" | "claim" | undefined; idempotencyRegion?: string
-        | undefined; prefer?: string | undefined; body: Api.Rollback }; result: Api.RollbackShown | Api.PastEvent };
+        | undefined; prefer?: string | undefined; body: Api.Rollback }; result: Api.RollbackShown | Api.PastEvent
+        | undefined };
     /** Get an aggregate's cleanup status: `GET /state/{type}/{id}/stability`. */
     getStateStability: { arguments: { type: Api.Name; id: Api.Name; prefer?: string | undefined }; result: Api.Stability
         };

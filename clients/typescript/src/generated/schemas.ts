@@ -49,7 +49,6 @@ export type BanReason = string;
 export type BanRequest = { reason: BanReason; until?: string | null };
 export type BatchResult = Event | EventOverSeveral | AppliedEvent | RefusedEvent;
 export type BatchedEvent = NewEvent | NewEventOverSeveral;
-export type BatchedEventWithPrefix = NewEventWithPrefix | NewEventOverSeveralWithPrefix;
 export type BrokenRules = Array<{ aggregateType: Name; aggregateId: Name; path: Pointer; rule: string; detail: string
     }>;
 export type CancelledEvent = { eventId: string; version: Count; timestamp: Time; region: Region; eventType: Name;
@@ -172,23 +171,16 @@ export type LostWriteOutcomes = { items: Array<{ eventId: string; eventType?: st
     | "rejected" | "postponed"; detail?: string }>; next?: Count; warning?: string };
 export type Me = { subject: string; playerId?: string };
 export type Name = string;
-export type NewChange = { aggregateType: Name; aggregateId: Name; ops?: Ops; expectedVersion?: Count };
-export type NewChangeWithPrefix = { aggregateType: Name; aggregateId?: Name; prefix?: NewIdPrefix; ops?: Ops;
+export type NewChange = { aggregateType: Name; aggregateId?: Name; prefix?: NewIdPrefix; ops?: Ops;
     expectedVersion?: Count };
 export type NewDefaultSync = { regions?: string[]; aggregateTypes?: Name[]; dryRun?: boolean; rateBytesPerSecond?: Int
     };
-export type NewEvent = { aggregateType: Name; aggregateId: Name; eventType: Name; ops?: Ops; once?: ChangeName;
-    usedNames?: UsedNames; data?: Free; metadata?: Free; expectedVersion?: Count };
+export type NewEvent = { aggregateType: Name; aggregateId?: Name; prefix?: NewIdPrefix; eventType: Name; ops?: Ops;
+    once?: ChangeName; usedNames?: UsedNames; data?: Free; metadata?: Free; expectedVersion?: Count };
 export type NewEventBatch = { atomic?: boolean; events: BatchedEvent[] };
-export type NewEventBatchWithPrefix = { atomic?: boolean; events: BatchedEventWithPrefix[] };
 export type NewEventOverSeveral = { eventType: Name; changes: NewChange[]; once?: ChangeName; data?: Free;
     metadata?: Free };
-export type NewEventOverSeveralWithPrefix = { eventType: Name; changes: NewChangeWithPrefix[]; once?: ChangeName;
-    data?: Free; metadata?: Free };
-export type NewEventWithPrefix = { aggregateType: Name; aggregateId?: Name; prefix?: NewIdPrefix; eventType: Name;
-    ops?: Ops; once?: ChangeName; usedNames?: UsedNames; data?: Free; metadata?: Free; expectedVersion?: Count };
 export type NewEvents = NewEvent | NewEventOverSeveral | NewEventBatch;
-export type NewEventsWithPrefix = NewEventWithPrefix | NewEventOverSeveralWithPrefix | NewEventBatchWithPrefix;
 export type NewIdPrefix = string;
 export type NewRulesCheck = { type: Name; schema: Schema; since?: string | null; until?: string | null; limit?: number
     };

@@ -20,7 +20,6 @@ var _peer: WebSocketPeer = WebSocketPeer.new()
 var _is_open: bool
 var _token: String  # The token that was sent last.
 var _is_token_pending: bool
-var _has_accepted_token: bool
 var _responses: Dictionary[int, Dictionary] = {}  # A response is empty until it has arrived.
 var _last_id: int = -1  # Request 0 shows whether the node serves requests.
 var _received: int
@@ -107,7 +106,7 @@ func _open(core: Core, region: Region) -> void:
 		_send_token(token)
 	elif not _is_open and reply.is_final:
 		reply = await core.exchange(region, Request.new("GET", "/stream", Core.ATTEMPT_MS))
-		is_missing = reply.code == "unknown_route" and reply.body.has("requestId") and not reply.body.has("field")
+		is_missing = reply.code == "unknown_route" and not reply.body.has("field")
 		refusal = reply if is_missing else null
 
 func _send_token(token: String) -> void:
@@ -134,16 +133,13 @@ func _dispatch(core: Core, kind: String, content: Dictionary) -> void:
 			_responses[id] = content
 	elif kind == "notice" and code == "token_accepted":
 		_is_token_pending = false
-		_has_accepted_token = true
 	elif kind == "notice" and code == "token_expires":
 		core.token.refresh()
 	elif id is String and inboxes.has(id) and kind in ["snapshot", "change", "reset", "error"]:
 		inboxes[id].append([kind, content])
 	elif kind == "error" and id == null and _is_token_pending and Codec.text(content.get("field")) != "/unsubscribe":
-		# The node has rejected the token. An old node rejects even the first one, and then serves only live queries.
-		_is_token_pending = false
-		has_ended = _has_accepted_token
-		suspends = not has_ended
+		has_ended = true  # The node has rejected the token.
+		suspends = false
 
 func _end(core: Core, region: Region) -> void:
 	var now: int = Time.get_ticks_msec()
