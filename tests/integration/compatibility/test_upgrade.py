@@ -227,11 +227,11 @@ class FromPrevious(unittest.TestCase):
             self.assertEqual(send(keys[-1]).status, 201)
             return count_files() >= count
 
-        for turn, is_upgraded in enumerate((True, False, True)):
+        for turn in range(2):  # the first hand-over migrates the database, so only new standbys can follow
             count = count_files() + 2
             wait_for("keys are moved to files", lambda: write_until(count), 60)
             standby = standbys.add_process(cluster[REGIONS[0]], f"standby{turn}")
-            standby.is_upgraded = is_upgraded
+            standby.is_upgraded = True
             standbys.start_standby(standby)
             self.assertEqual(active.stop(), 0)
             active = standbys.wait_active(standby)
