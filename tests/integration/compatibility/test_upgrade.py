@@ -99,7 +99,8 @@ class FromPrevious(unittest.TestCase):
         first.is_upgraded = True
         standbys.start_standby(first)
 
-    def test_a_dump_that_begins_during_the_hand_over(self):
+    def test_a_lock_that_is_taken_during_the_hand_over(self):
+        """A dump blocks only the migrations that alter a table, but this lock blocks every one."""
         server = self.enterContext(Postgres())
         gate = self.enterContext(standbys.Gate(server.port))
         cluster = self.enterContext(Cluster(self.previous, REGIONS[:1], start=False, node_type=UpgradableNode,
@@ -116,7 +117,7 @@ class FromPrevious(unittest.TestCase):
             gate.hold(lambda _, data: b"INSERT INTO schema_migrations" in data)
             self.assertEqual(old.stop(), 0)
             wait_for("the migration", lambda: gate.held)
-            with server.dump_locks() as pid:
+            with server.transaction("LOCK schema_migrations IN SHARE MODE") as pid:
                 gate.hold(None)
                 standbys.wait_unfit(new, f"the locks of session {pid} ")
                 self.assertEqual(standbys.readiness(new), (503, "standby"))
