@@ -27,8 +27,10 @@ def output(*command: object, cwd: Path = HERE) -> str:
 
 
 def formats(version: Version) -> Iterator[str]:
-    """A released migration must never change, because existing stores do not run it again."""
-    for path in version.source.glob("sql/*/*.sql"):
+    """A released migration must never change, because existing stores do not run it again.
+
+    The scripts in sql/compact/ are no migrations: they apply to the newest schema, and change with it."""
+    for path in (*version.source.glob("sql/sqlite/*.sql"), *version.source.glob("sql/postgresql/*.sql")):
         words = re.sub(r"--.*", "", path.read_text(encoding="utf-8")).split()
         yield f"migration {path.parent.name}/{path.name} is {hashlib.sha256(' '.join(words).encode()).hexdigest()[:16]}"
     for path in version.source.glob("node/**/*.h"):
