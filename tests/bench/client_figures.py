@@ -27,11 +27,12 @@ def cpu_seconds(pid: int) -> float:
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def connections(port: int) -> int:
-    """Counts the open connections that the node has accepted on a port."""
+def count_websockets(node: Node) -> int:
+    """Counts the open connections that no longer use HTTP. The metric includes the connection that reads it."""
     with open("/proc/net/tcp", encoding="ascii") as file:
         rows = [line.split() for line in file]
-    return sum(row[1].endswith(f":{port:04X}") and row[3] == ESTABLISHED for row in rows)
+    accepted = sum(row[1].endswith(f":{node.http_port:04X}") and row[3] == ESTABLISHED for row in rows)
+    return accepted - (int(node.metric("gs_http_connections")) - 1)
 
 
 def measure(node: Node, program: str, options: argparse.Namespace) -> bool:
@@ -46,7 +47,7 @@ def measure(node: Node, program: str, options: argparse.Namespace) -> bool:
                          concurrency=options.concurrency).ok(600)
             rates.append(options.writes / (time.monotonic() - begun))
             costs.append((cpu_seconds(driver.process.pid) - used) / options.writes * 1e6)
-        sockets = connections(node.http_port)
+        sockets = count_websockets(node)
     finally:
         driver.close()
     stored = sum(state["n"] for _, _, state in node.states("player").values())
