@@ -71,12 +71,11 @@ fill() { # TREE
     strip --strip-unneeded "$tree/usr/bin/globalstate"
     install -D -m 644 -t "$tree/lib/systemd/system" "$data"/globalstate{{,-proxy,-backup}.service,-backup.timer}
     install -D -m 755 "$data/backup.sh" "$tree/usr/lib/globalstate/backup.sh"
-    install -m 644 -t "$tree/usr/lib/globalstate" "$root/deploy/haproxy.cfg"
+    install -m 644 -t "$tree/usr/lib/globalstate" "$root/deploy/haproxy.cfg" "$data/globalstate.env"
     install -m 755 -t "$tree/usr/lib/globalstate" "$root"/deploy/{demo,nodes,layout}.sh
     ln -s ../lib/globalstate/demo.sh "$tree/usr/bin/globalstate-demo"
     install -D -m 644 "$data/globalstate.bash-completion" "$tree/usr/share/bash-completion/completions/globalstate"
-    install -D -m 640 "$data/globalstate.env" "$tree/etc/globalstate/globalstate.env"
-    install -d "$tree/usr/share/man/man1" "$tree/usr/share/doc/globalstate"
+    install -d "$tree/etc/globalstate" "$tree/usr/share/man/man1" "$tree/usr/share/doc/globalstate"
     "$root/deploy/package/man.sh" "$binary" "$version" | gzip -9n >"$tree/usr/share/man/man1/globalstate.1.gz"
     "$data/manual.py" "$tree/usr/share/doc/globalstate"
     install -m 644 "$data/lua-license.txt" "$tree/usr/share/doc/globalstate/"
@@ -88,17 +87,18 @@ fill() { # TREE
 control() { # TREE
     local tree=$1 script
     install -d "$tree/DEBIAN"
-    for script in postinst prerm postrm; do
+    for script in preinst postinst prerm postrm; do
         install -m 755 "$root/deploy/package/$script" "$tree/DEBIAN/$script"
     done
-    echo /etc/globalstate/globalstate.env >"$tree/DEBIAN/conffiles"
+    cp "$tree/usr/bin/globalstate" "$tree/DEBIAN/program" # preinst runs it, so its libraries are Pre-Depends
     cat >"$tree/DEBIAN/control" <<CONTROL
 Package: globalstate
 Version: $version
 Architecture: $(dpkg --print-architecture)
 Maintainer: $maintainer
 Installed-Size: $(du -sk --exclude=DEBIAN "$tree" | cut -f1)
-Depends: $(dependencies), adduser, init-system-helpers, procps
+Pre-Depends: $(dependencies)
+Depends: adduser, init-system-helpers, procps
 Recommends: curl, postgresql-client, haproxy
 Section: database
 Priority: optional

@@ -26,6 +26,7 @@ export DEBIAN_FRONTEND=noninteractive
 quick_dpkg() { dpkg --force-unsafe-io --no-triggers --path-include='/usr/share/*' "$@" >/package/log 2>&1; }
 dpkg --purge globalstate >/dev/null 2>&1 || true
 quick_dpkg -i /package/globalstate_0.0.1_*.deb || fail "dpkg -i: $(tail -n 5 /package/log)"
+quick_dpkg -i /package/globalstate_0.0.1_*.deb || fail "an upgrade without a key: $(tail -n 5 /package/log)"
 enabled=/etc/systemd/system/multi-user.target.wants/globalstate.service
 [[ -L $enabled ]] || fail "the installation did not enable the unit"
 rights=$(stat -c '%U:%G %a' /etc/globalstate)
@@ -131,14 +132,78 @@ install -d -o globalstate -g globalstate -m 700 /var/lib/globalstate
 as_node globalstate restore /var/backups/globalstate/* >/package/log 2>&1 || fail "restore: $(</package/log)"
 start
 [[ $(ask /state/player/ada) == *'"name":"Ada"'* ]] || fail "the backup lacks data"
-stop
+
+# An upgrade whose program rejects the settings changes nothing, and the node keeps running.
+file=/etc/globalstate/globalstate.env
+cp $file good.env
+rejects() { # TEXT…: the output must contain each
+    local program text
+    program=$(stat -c %i /usr/bin/globalstate)
+    ! quick_dpkg -i /package/globalstate_0.0.2_*.deb || fail "the upgrade accepted $*"
+    for text in "$@"; do grep -q "$text" /package/log || fail "the upgrade does not name $text: $(</package/log)"; done
+    ! grep hunter2 /package/log || fail "the upgrade showed a secret"
+    [[ $(dpkg-query -W -f '${Status} ${Version}' globalstate) == 'install ok installed 0.0.1' &&
+        $(stat -c %i /usr/bin/globalstate) == "$program" ]] || fail "the rejected upgrade replaced the program"
+    kill -0 "$node" && ask /state/player/ada >/dev/null || fail "the rejected upgrade stopped the node"
+    cat good.env >$file
+}
+printf 'GS_NO_SUCH=hunter2\n  GS_NOR_THIS = on\r\n' >>$file
+rejects GS_NO_SUCH GS_NOR_THIS $file
+echo STREAM_ADDR=127.0.0.1:8088 >>$file
+rejects STREAM_ADDR
+chmod 600 /etc/globalstate/jwt-secret
+rejects jwt-secret
+chmod 640 /etc/globalstate/jwt-secret
+
+# The check gets the values that systemd would pass. A stand-in for the program prints them.
+mkdir control
+dpkg-deb -e /package/globalstate_0.0.2_*.deb control
+printf '#!/bin/sh\nprintf "<%%s>" "$A" "$B" "$C" "$D" "$E" "${F-unset}"\n' >control/program
+cat >>$file <<'SETTINGS'
+A=replaced
+A = a&b $(c) 'd' #e\\
+B='x\y
+F=1' "\"\$\z"
+; F=2
+#F=3
+export F=4
+C=one\
+two
+D=
+SETTINGS
+printf 'E=e \r\n' >>$file
+values=$(F=5 /control/preinst upgrade 0.0.1)
+[[ $values == "<a&b \$(c) 'd' #e\\><x\\y"$'\n''F=1"$\z><onetwo><><e><unset>' ]] || fail "the check got $values"
+cat good.env >$file
+
 # The operator has disabled the unit, and policy-rc.d forbids restarts. A stand-in for systemctl records its calls.
 rm "$enabled"
 mkdir -p /run/systemd/system
 mv /bin/systemctl /bin/systemctl.real
-printf '#!/bin/sh\necho "$*" >>/package/calls\ncase "$*" in *restart*) exit 1 ;; esac\n' >/bin/systemctl
+cat >/bin/systemctl <<'SYSTEMCTL'
+#!/bin/sh
+echo "$*" >>/package/calls
+case "$*" in
+*restart*) exit 1 ;;
+'is-active globalstate') cat /package/state ;;
+'is-enabled globalstate') echo disabled; exit 1 ;;
+'show -P Environment globalstate') cat /package/environment ;;
+'show -P EnvironmentFiles globalstate') printf '%s (ignore_errors=yes)\n' /etc/globalstate/globalstate.env /more.env ;;
+esac
+SYSTEMCTL
 printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
 chmod +x /bin/systemctl /usr/sbin/policy-rc.d
+echo active >/package/state
+echo 'GS_WITNESS_DIR=/run/globalstate "GS_IN_UNIT=hunter2 b"' >/package/environment
+echo GS_IN_FILE=1 >/more.env
+rejects GS_IN_UNIT GS_IN_FILE
+! grep -E 'start|stop' /package/calls || fail "the rejected upgrade restarted the unit"
+stop
+echo inactive >/package/state # as on a machine that runs only the proxy
+quick_dpkg -i /package/globalstate_0.0.1_*.deb || fail "the upgrade of an unused unit: $(tail -n 5 /package/log)"
+echo active >/package/state
+echo GS_WITNESS_DIR=/run/globalstate >/package/environment
+rm /more.env
 quick_dpkg -i /package/globalstate_0.0.2_*.deb || fail "the upgrade: $(tail -n 5 /package/log)"
 if [[ -L $enabled ]] || grep -E 'enable |restart' /package/calls; then
     fail "the upgrade enabled or restarted the unit"
@@ -195,11 +260,12 @@ for version in 0.0.1 0.0.2; do
     made=$("$source/deploy/package.sh" --binary "$program" --version "$version" "$packages")
     [[ -s $made ]] || fail "package.sh made nothing: $made"
 done
-[[ $(dpkg-deb -f "$made" Depends) == *libmsgpack* ]] || fail "the package does not depend on msgpack-c"
+[[ $(dpkg-deb -f "$made" Pre-Depends) == *libmsgpack* ]] || fail "the package does not depend on msgpack-c"
+[[ $(dpkg-deb --ctrl-tarfile "$made" | tar -t) != *conffiles* ]] || fail "an upgrade could ask about a conffile"
 dpkg-deb -x "$made" "$home/files"
 "$home/files/usr/bin/globalstate" --version >/dev/null || fail "the packaged program does not start"
 "$home/files/usr/bin/globalstate-demo" --help >/dev/null || fail "the unpacked globalstate-demo does not start"
-for file in lib/systemd/system/globalstate.service etc/globalstate/globalstate.env usr/share/man/man1/globalstate.1.gz \
+for file in lib/systemd/system/globalstate.service usr/share/man/man1/globalstate.1.gz \
     usr/share/bash-completion/completions/globalstate \
     usr/share/doc/globalstate/{tutorial,operations,runbook,high-availability}.md \
     usr/share/doc/globalstate/{changelog.gz,lua-license.txt} \
