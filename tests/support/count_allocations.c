@@ -20,7 +20,9 @@ static size_t early_used;
 /* Returns false if the allocation must fail. */
 static bool count(size_t size) {
     _Atomic uint64_t *words = atomic_load_explicit(&counter, memory_order_relaxed);
-    const bool fails = atomic_fetch_add_explicit(words, 1, memory_order_relaxed) + 1 == words[2];
+    const uint64_t number = atomic_fetch_add_explicit(words, 1, memory_order_relaxed) + 1;
+    /* Another thread can pass the number before the test has stored it. */
+    const bool fails = words[2] > 0 && number >= words[2] && atomic_exchange(&words[2], 0) > 0;
     if (size > words[3]) {
         words[3] = size;
     }
