@@ -260,14 +260,15 @@ static void test_aggregate_without_signature(void **state) {
     assert_caught(world, "without a signature");
 }
 
-/* An older version knows no such parts: then it is the log. */
-static void test_aggregate_too_large_for_sender(void **state) {
+/* A sender whose session ends amid the parts is no reason to give the snapshot up. */
+static void test_sender_is_busy_amid_the_parts(void **state) {
     struct world *world = *state;
     struct gs_snapshot busy = {.op = GS_SNAPSHOT_END, .end = GS_SNAPSHOT_BUSY};
     begin_with_parts(world);
     say(world, LIAR, &busy);
-    assert_true(core_stats(&world->fixture).started);
-    assert_false(world->fixture.core->bootstrap->active);
+    assert_false(core_stats(&world->fixture).started);
+    core_tick(&world->fixture, 2000);
+    assert_true(asked(world, LIAR) == GS_SNAPSHOT_ASK || asked(world, OTHER) == GS_SNAPSHOT_ASK);
 }
 
 /* What hashes up to the root is staged; what a start needs besides does not let one begin. */
@@ -506,7 +507,7 @@ int main(void) {
         TEST(test_aggregate_in_forged_parts),
         TEST(test_aggregate_in_other_parts),
         TEST(test_aggregate_without_signature),
-        TEST(test_aggregate_too_large_for_sender),
+        TEST(test_sender_is_busy_amid_the_parts),
     };
     return cmocka_run_group_tests_name("core_bootstrap", tests, NULL, NULL);
 }

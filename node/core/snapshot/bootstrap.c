@@ -284,9 +284,6 @@ static int take_end(struct gs_core *core, enum gs_snapshot_end end, struct gs_up
     if (end == GS_SNAPSHOT_LARGE && bootstrap->question == GS_SNAPSHOT_WANT) {
         return take_large(bootstrap);
     }
-    if (bootstrap->in_parts) { /* of a version that knows no such parts */
-        return give_up(core, "an aggregate is too large for the snapshot format of the peer's version", update);
-    }
     return end == GS_SNAPSHOT_LARGE  ? give_up(core, "the recovery metadata is too large for a snapshot", update)
            : end == GS_SNAPSHOT_BUSY ? fail(core, "the peer has no capacity for another snapshot", 2000)
                                      : fail(core, "the peer cannot read its log", 2000);
