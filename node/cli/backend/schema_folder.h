@@ -75,7 +75,7 @@ struct gs_schema_folder {
     struct gs_schema_table *tables; /* sorted by name */
     uint32_t table_count, table_capacity;
     bool has_one_key_form; /* actions/gs.all.json declares it */
-    bool has_revisions;    /* the folder is from a node that can store a revision */
+    bool has_revisions;    /* the folder is from a node, and the deployment can be a revision */
     bool reads_tables;     /* some action uses ctx.data */
     bool skips_data; /* a file in data/ is no table, but could be one with other `shards`; the last note says so */
     struct gs_schema_messages warnings; /* a sentence for each source that is unused or ambiguous */

@@ -304,22 +304,20 @@ bool gs_revision_deploy(struct gs_schema_client *client, const struct gs_deploym
                         char ret_id[GS_REVISION_ID_SIZE]) {
     static const struct gs_schema_folder nothing = {0};
     const struct gs_deployment baseline = {.folder = &nothing, .stored = deployment->stored, .removed = &nothing};
+    if (!deployment->stored->has_revisions && deployment->returns_to.length == 0) {
+        ret_id[0] = '\0';
+        return store_singly(client, deployment);
+    }
     struct gs_buffer history = {0};
     uint32_t lost = 0;
     const bool has_changes = count_changes(deployment, &lost) > 0;
-    const bool is_supported = deployment->stored->has_revisions || deployment->returns_to.length > 0;
-    bool is_ok = !is_supported || gs_revision_read_history(client, &history);
-    if (is_ok && is_supported && lost > 0 && deployment->records_baseline &&
+    bool is_ok = gs_revision_read_history(client, &history);
+    if (is_ok && lost > 0 && deployment->records_baseline &&
         gs_revision_current(gs_contents_of(&history)).length == 0) {
         is_ok =
             deploy(client, &baseline, (struct gs_slice){0}, true, ret_id) && gs_revision_read_history(client, &history);
     }
-    is_ok = is_ok && (!is_supported ||
-                      deploy(client, deployment, gs_revision_current(gs_contents_of(&history)), has_changes, ret_id));
+    is_ok = is_ok && deploy(client, deployment, gs_revision_current(gs_contents_of(&history)), has_changes, ret_id);
     gs_buffer_close(&history);
-    if (is_ok && !is_supported) {
-        ret_id[0] = '\0';
-        return store_singly(client, deployment);
-    }
     return is_ok;
 }

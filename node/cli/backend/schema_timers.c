@@ -84,7 +84,7 @@ static bool read_timers(struct gs_schema_client *client, struct scan *scan, uint
     char target[512] = "/timers?limit=1000";
     for (;;) {
         if (!gs_schema_client_send(client, "GET", target, (struct gs_slice){0})) {
-            return client->answer.status == 403 || client->answer.status == 404;
+            return client->answer.status == 403;
         }
         const struct gs_slice page = gs_contents_of(&client->response);
         const struct gs_slice next = gs_map_text(page, "next");

@@ -78,7 +78,7 @@ static int show_history(struct gs_request *request, struct gs_response *response
     (void)fault;
     response->status = 200;
     gs_json_object(out, NULL);
-    gs_json_bool(out, "supported", true);
+    gs_json_bool(out, "supported", true); /* without it, the command of release 0.8 deploys file by file */
     gs_json_array(out, "items");
     for (struct gs_items each = gs_items_of(gs_map_get(head, "history")); gs_items_next(&each);) {
         write_deployment(each.name, each.value, gs_slice_compare(each.name, current) == 0, out);
