@@ -61,7 +61,7 @@ class Differences(unittest.TestCase):
         part = self.preview(self.write(assign("/mail", "secret")), bearer=token("writer", "state:write"))
         self.assertEqual(set(part), {"aggregateType", "aggregateId", "counters"})
 
-    def test_large_and_deep_values_are_counted(self) -> None:
+    def test_large_values_are_counted_and_deep_ones_listed(self) -> None:
         deep: Any = 1
         for _ in range(10):
             deep = [deep]
@@ -69,8 +69,8 @@ class Differences(unittest.TestCase):
         cheat = self.write(assign("/a" * 12, deep), *(assign(f"/b{i}", "x" * 60000) for i in range(5)),
                            increment("/gold"))
         cut, whole = self.preview(cheat), self.preview(cheat, "&differences=all")
-        self.assertEqual([each["path"] for each in cut["differences"]], ["/b0", "/b1", "/b2", "/b3", "/gold"])
-        self.assertEqual((cut["differencesOmitted"], len(whole["differences"])), (2, 7))
+        self.assertEqual([each["path"] for each in cut["differences"]], ["/a", "/b0", "/b1", "/b2", "/b3", "/gold"])
+        self.assertEqual((cut["differencesOmitted"], len(whole["differences"])), (1, 7))
         self.assertNotIn("differencesOmitted", whole)
 
 

@@ -62,23 +62,10 @@ static void write_peers(const struct gs_status_result *result, struct gs_buffer 
     gs_json_end_array(out);
 }
 
-/* The released form of this response is canonical: members are sorted, and numbers have their shortest form. */
 void gs_render_peers(const struct gs_status_result *result, struct gs_buffer *out) {
-    struct gs_buffer json = {0};
-    struct gs_buffer value = {0};
-    gs_json_object(&json, NULL);
-    write_peers(result, &json);
-    gs_json_end_object(&json);
-    int error = json.failed != 0
-                    ? json.failed
-                    : gs_json_parse((const char *)json.bytes, json.length, GS_VALUE_DEPTH_MAX, &value, NULL);
-    if (error == 0) {
-        gs_json_value(out, NULL, gs_slice_make(value.bytes, value.length));
-    } else {
-        out->failed = error;
-    }
-    gs_buffer_close(&json);
-    gs_buffer_close(&value);
+    gs_json_object(out, NULL);
+    write_peers(result, out);
+    gs_json_end_object(out);
 }
 
 /* Maps the names in vectors to origins. Regions rename an earlier incarnation at different times. */

@@ -4,7 +4,6 @@
 #include "node/base/items.h"
 
 #include <globalstate/fields.h>
-#include <globalstate/json.h>
 #include <globalstate/json_document.h>
 
 #include <stdlib.h>
@@ -16,14 +15,6 @@ struct listing {
     uint64_t omitted;
     struct gs_buffer path, before, after; /* of the current field; an absent value is empty */
 };
-
-/* The rollback command of every release must be able to parse the response, which has four levels around an item. */
-static bool is_parsable(const uint8_t *item, size_t length) {
-    struct gs_buffer value = {0};
-    const int error = gs_json_parse((const char *)item, length, GS_VALUE_DEPTH_MAX + 4, &value, NULL);
-    gs_buffer_close(&value);
-    return error == 0;
-}
 
 static void write_item(struct listing *listing, struct gs_slice before, struct gs_slice after, bool is_element) {
     struct gs_buffer *out = listing->out;
@@ -43,8 +34,7 @@ static void write_item(struct listing *listing, struct gs_slice before, struct g
     if (listing->bytes_left == SIZE_MAX || out->failed != 0) {
         return;
     }
-    const size_t item = start + (out->bytes[start] == ',');
-    if (out->length - start > listing->bytes_left || !is_parsable(out->bytes + item, out->length - item)) {
+    if (out->length - start > listing->bytes_left) {
         out->length = start;
         listing->omitted++;
     }
