@@ -53,7 +53,7 @@
       required: false
       content:
         application/json:
-          schema: {$ref: "#/components/schemas/SyncRequest"}
+          schema: {$ref: "#/components/schemas/NewSync"}
           examples:
             delta: {summary: "Exchange events with all regions", value: {mode: delta}}
             verify: {summary: "Verify that player aggregates have converged", value: {mode: verify, aggregateTypes: [player]}}
@@ -146,23 +146,20 @@ DigestStatement:
           seq: {$ref: "#/components/schemas/Count"}
           hash: {type: string, pattern: "^[0-9a-f]{64}$", description: "The hash of the log batch that ends at `seq`."}
     signature: {type: string, pattern: "^[0-9a-f]{128}$", description: "The Ed25519 signature. `gossip/FORMAT.md` specifies the signed bytes."}
-SyncRequest:
-  {oneOf: [{$ref: "#/components/schemas/NewSync"}, {$ref: "#/components/schemas/NewDefaultSync"}]}
 NewSync:
   type: object
   additionalProperties: false
-  required: [mode]
   properties:
-    mode: {type: string, enum: [delta, verify, full]}
-    regions: &syncRegions {type: array, minItems: 1, maxItems: 256, description: "The regions to sync with. Defaults to all other regions.", items: {type: string}}
-    aggregateTypes: &syncTypes
+    mode: {type: string, enum: [delta, verify, full], default: verify}
+    regions: {type: array, minItems: 1, maxItems: 256, description: "The regions to sync with. Defaults to all other regions.", items: {type: string}}
+    aggregateTypes:
       type: array
       minItems: 1
       maxItems: 32
       description: Limits a `verify` or `full` job to these aggregate types.
       items: {$ref: "#/components/schemas/Name"}
     dryRun: {type: boolean, default: false}
-    rateBytesPerSecond: &syncRate
+    rateBytesPerSecond:
       type: integer
       format: int64
       minimum: 0
@@ -170,15 +167,6 @@ NewSync:
       description: >-
         The bandwidth limit for fetching events, in bytes per second before compression. A burst of up to 4 MB is
         allowed before the limit takes effect. 0 means no limit.
-NewDefaultSync:
-  type: object
-  description: A request without `mode` starts a `verify` job.
-  additionalProperties: false
-  properties:
-    regions: *syncRegions
-    aggregateTypes: *syncTypes
-    dryRun: {type: boolean, default: false}
-    rateBytesPerSecond: *syncRate
 SyncStatus:
   {type: string, enum: [queued, running, completed, failed, cancelled]}
 SyncList:

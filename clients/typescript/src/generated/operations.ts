@@ -296,7 +296,7 @@ export interface Operations {
     /** List sync jobs: `GET /sync`. */
     listSyncs: { arguments: { prefer?: string | undefined }; result: Api.SyncList };
     /** Start a sync job: `POST /sync`. */
-    postSync: { arguments: { prefer?: string | undefined; body?: Api.SyncRequest }; result: Api.Sync };
+    postSync: { arguments: { prefer?: string | undefined; body?: Api.NewSync }; result: Api.Sync };
     /** Cancel a sync job: `DELETE /sync/{syncId}`. */
     deleteSync: { arguments: { syncId: string; prefer?: string | undefined }; result: Api.Sync };
     /** Get a sync job: `GET /sync/{syncId}`. */

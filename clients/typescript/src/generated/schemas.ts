@@ -173,8 +173,6 @@ export type Me = { subject: string; playerId?: string };
 export type Name = string;
 export type NewChange = { aggregateType: Name; aggregateId?: Name; prefix?: NewIdPrefix; ops?: Ops;
     expectedVersion?: Count };
-export type NewDefaultSync = { regions?: string[]; aggregateTypes?: Name[]; dryRun?: boolean; rateBytesPerSecond?: Int
-    };
 export type NewEvent = { aggregateType: Name; aggregateId?: Name; prefix?: NewIdPrefix; eventType: Name; ops?: Ops;
     once?: ChangeName; usedNames?: UsedNames; data?: Free; metadata?: Free; expectedVersion?: Count };
 export type NewEventBatch = { atomic?: boolean; events: BatchedEvent[] };
@@ -184,7 +182,7 @@ export type NewEvents = NewEvent | NewEventOverSeveral | NewEventBatch;
 export type NewIdPrefix = string;
 export type NewRulesCheck = { type: Name; schema: Schema; since?: string | null; until?: string | null; limit?: number
     };
-export type NewSync = { mode: "delta" | "verify" | "full"; regions?: string[]; aggregateTypes?: Name[];
+export type NewSync = { mode?: "delta" | "verify" | "full"; regions?: string[]; aggregateTypes?: Name[];
     dryRun?: boolean; rateBytesPerSecond?: Int };
 export type Ops = Op[];
 export type ParkedEvents = { events: FeedEvent[]; parked: Array<{ eventId: string; attempts: number; parkedAt: Time }>
@@ -347,7 +345,6 @@ export type SyncPeer = { region: Region; status: SyncStatus; stage: "linking" | 
     differences: SyncDifference[]; eventsSent: Count; eventsReceived: Count; bytesSent: Count; bytesReceived: Count;
     bytesPerSecond: Count; lacking?: { here: Count; there: Count }; converged: boolean; error: string | null; plan?: {
     method: "none" | "log" | "tree" | "snapshot"; eventsToReceive: Count; eventsToSend: Count; bytes: Count } };
-export type SyncRequest = NewSync | NewDefaultSync;
 export type SyncStatus = "queued" | "running" | "completed" | "failed" | "cancelled";
 export type TakeRequest = { limit?: number; waitMs?: number };
 export type TakenEvents = { events: FeedEvent[]; lease: string | null; until?: Time };
