@@ -1,7 +1,6 @@
 # Three regions on one machine, each with its own PostgreSQL and Redis; see docs/containers.md.
 #   docker compose -f deploy/compose.yaml up --wait
 # This is a demo: the regions share one volume of secrets, and only this machine can reach the published ports.
-# A client needs only the first port of a region. The second one is for client libraries before release 0.4.
 name: globalstate
 
 x-hardened: &hardened

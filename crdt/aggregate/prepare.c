@@ -388,7 +388,7 @@ static int resolve_unset_root(struct gs_preparing *preparing, const struct gs_op
     }
     preparing->left = collecting.left;
     error = gs_preparing_retain_expiry(preparing, cleared);
-    /* Rights alone can keep a deleted aggregate alive. Version 0.2 cannot read an unset that removes nothing. */
+    /* Rights alone can keep a deleted aggregate alive. The format forbids an unset that removes nothing. */
     return error != 0 ? error : emit_unset(preparing, op, cleared, gs_cleared_is_empty(cleared) ? 0 : 1);
 }
 

@@ -11,8 +11,7 @@
 void gs_script_proxy_open(lua_State *lua);
 
 /* Gives the proxies the behavior that they have in actions: the keys of keys.h, indexing in constant or logarithmic
- * time, and one proxy for each list or map. Checks keep that of release 0.4, whose regions must reach the same result.
- */
+ * time, and one proxy for each list or map. Checks lack it, because their results must be the same in every release. */
 void gs_script_proxy_open_for_actions(lua_State *lua);
 
 /* Pushes a read-only proxy for the aggregate in `source` onto the Lua stack, or nil if `source` is NULL. */

@@ -12,8 +12,8 @@
 #include <sys/stat.h>
 
 /* The file has the format of a note but is not in the directory of notes, where an unreadable file prevents a start.
- * Its first line has the time. The second one, which release 0.5 neither writes nor reads, has the verified prefix.
- * It has no checksum, because a running node of release 0.6 may read it. A damaged prefix does not match the log. */
+ * Its first line has the time. The second one has the verified prefix, and is absent in files of release 0.5. The file
+ * needs no checksum, because a damaged prefix does not match the log. */
 #define NAME GS_NOTE_LAST_BACKUP
 
 enum { DECIMAL = 10, HEX_LENGTH = 2 * GS_HASH_SIZE, TEXT_SIZE = 48 + HEX_LENGTH, READABLE_BY_ALL = 0644 };

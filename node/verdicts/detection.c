@@ -138,10 +138,9 @@ static int pass(struct run *run, const struct gs_event_cursor *next) {
     return 0;
 }
 
-/* Gives up the violations that need not, or cannot, be waited for. Another region may never write a violation record:
- * it runs an older version, or no longer has the past. A full set cannot wait until the sweep reaches the records of
- * flagged events. It retains those that are being compensated, because later events would seem to break rules with
- * them. */
+/* Gives up the violations that need not, or cannot, be waited for. Another region may never write a violation record
+ * if it no longer has the past. A full set cannot wait until the sweep reaches the records of flagged events. It
+ * retains those that are being compensated, because later events would seem to break rules with them. */
 static int give_up(struct run *run, gs_hlc final_clock) {
     struct gs_detection *detection = run->detection;
     bool full = gs_violation_set_is_full(&detection->violation_set);

@@ -254,7 +254,7 @@ static void test_a_rollback_without_a_confirmation_is_rejected(void **state) {
     assert_undone_once(world, "s");
 }
 
-/* A version 0.2 node confirms with its version vector, which can overtake its batches. */
+/* A node that may not write confirms with its version vector, which can overtake its batches. */
 static void test_a_vector_confirms_only_with_the_events_that_it_names(void **state) {
     struct sim_world *world = *state;
     struct sim_rollback client = prepare(world, A, "s", DELETE);

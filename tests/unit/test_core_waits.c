@@ -386,7 +386,7 @@ static void test_a_write_is_stored_elsewhere(void **state) {
     say_stored(fixture, 1, false, &self, seq - 1);
     assert_int_equal(answered, 0);
     struct gs_head head = {.origin = self, .seq = seq, .hash = {{1}}};
-    core_tell(fixture, 1, GS_VECTOR_TELL, &head, 1); /* a region of an older version says it in its own time */
+    core_tell(fixture, 1, GS_VECTOR_TELL, &head, 1); /* a vector counts like a response */
     assert_answer(command, answered, 0);
     gs_command_free(command);
 }

@@ -1,4 +1,4 @@
-/* Finds the rules of a type that allow or reject other writes than they did in release 0.4. */
+/* Finds the rules of a type that probably allow or reject other writes than their author expects. */
 #ifndef GS_NODE_CLI_BACKEND_SCHEMA_TYPE_LINT_H
 #define GS_NODE_CLI_BACKEND_SCHEMA_TYPE_LINT_H
 

@@ -1,7 +1,7 @@
 /* Detects that a region which the others could suspend is cut off, long before its lease (lease.h) expires.
  *
  * With GS_FENCE_AFTER, the region pings every peer twice a second. It is *isolated* while no member has responded for
- * that period. A peer of any release responds from its event loop, without its store, and ahead of the batches that
+ * that period. A peer responds from its event loop, without its store, and ahead of the batches that
  * wait for the link. Other messages do not count, because they do not show that this region reaches their sender.
  *
  * A congested link still delays the pings in its sockets, so the period is extended by the last round trip, to at most

@@ -10,7 +10,7 @@
 enum {
     GS_SAVED_VERSION = 1,
     /* The same layout, with gs_import_note.is_listed. If gs_import_note.fates follow the array, the merge is unfinished
-     * instead; version 0.5 ignores them, and so lists the events. */
+     * instead. */
     GS_SAVED_VERSION_LISTED = 2
 };
 

@@ -3,7 +3,7 @@
  *
  * A home is *in use* if its aggregate has changed within GS_HOME_IN_USE_MS. A region *lags far behind* if it needs
  * longer than GS_HOME_LAG_MS, plus a round trip, to store what the holder has stored. Distance and the write rate alone
- * therefore never count. Both sides check this, so either may be of an older release:
+ * therefore never count. Both sides check this:
  *   - The holder transfers at once if the requester has confirmed all but its latest events. Otherwise it asks for a
  *     confirmation first, and *declines* the request if that is late.
  *   - A requester whose own store has a backlog sends no request until that is stored.

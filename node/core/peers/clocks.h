@@ -52,8 +52,7 @@ struct gs_removal_time {
  * round-trip time in milliseconds, or 0 if `echo` is not such a timestamp. */
 uint64_t gs_clocks_stamp(const struct gs_core *core);
 uint64_t gs_clocks_round_trip(const struct gs_core *core, uint64_t echo);
-/* Records a sample of the peer's wall clock from the timestamp in its ping. Pings from older releases have no wall
- * clock, and give no sample. */
+/* Records a sample of the peer's wall clock from the timestamp in its ping. A malformed one gives no sample. */
 void gs_clocks_hear(struct gs_core *core, struct gs_peer_state *peer, uint64_t stamp);
 /* Updates the cluster time (the median of the regions' clocks) and the time used for expiry. Call at the beginning of
  * each step of the core. */

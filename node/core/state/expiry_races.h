@@ -9,7 +9,7 @@
  *   are stored together and no crash separates them. This alone guarantees that the write ends.
  * - After the deletion a region keeps a tombstone (expiry_tombstones.h). It recognises a late write by the dependencies
  *   of its batch, and removes exactly that write in the same step. So no reader sees it, an aggregate that was created
- *   again keeps its own fields, and the write ends even if its region is lost or runs an older version.
+ *   again keeps its own fields, and the write ends even if its region is lost.
  *
  * A write whose region received the expiry time only after it had passed is not removed. A time
  * that replaces one that the region knew counts as known, because the write would otherwise stay without either. Types

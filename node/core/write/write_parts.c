@@ -1,7 +1,7 @@
 /* Splits a write whose removals do not fit in one event, such as the deletion of a leaderboard with 100,000 members.
  * The first removals become separate events, one in each commit group, so that other writes can run in between. The
- * write itself removes the rest, and gets the response. Each part is an ordinary unset, which every version reads and
- * which concurrent writes survive. Readers see the collection shrink meanwhile. */
+ * write itself removes the rest, and gets the response. Each part is an ordinary unset, which concurrent writes
+ * survive. Readers see the collection shrink meanwhile. */
 #include "node/core/replica.h"
 #include "node/core/write/prepare.h"
 

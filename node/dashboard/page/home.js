@@ -27,7 +27,7 @@ function disagreed({ aggregateType, missing }, cluster) {
   return [
     h("p", null, `Homes (owner regions) are not in effect for the type ${aggregateType} until all regions confirm the schema change. Until then, every region accepts writes.`),
     stopped.map((region) => h("p", { class: "warn", "data-key": region }, named(region), " has not confirmed the change. Start it or restore its network connection. If it is permanently lost, retire it: ", h("code", null, `globalstate retire ${region}`))),
-    running.length > 0 && h("p", { class: "quiet" }, `Confirmation from ${list(running)} is pending. This takes a few seconds if the region runs a version that supports homes.`)];
+    running.length > 0 && h("p", { class: "quiet" }, `Confirmation from ${list(running)} is pending. This takes a few seconds.`)];
 }
 
 /** @param {Home} home @param {Cluster | null} cluster @returns {Child} */

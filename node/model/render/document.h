@@ -48,8 +48,7 @@ uint64_t gs_document_aliases(const struct gs_schema *schema, const struct gs_agg
  * context, and one of more than GS_TAG_ORIGINS_MAX origins, is left out.
  *
  * A rename changes the document but not the state, so it must fail If-None-Match and pass If-Match and Base-Version.
- * Therefore `aliases`, unless 0, go into the token, as a last origin without events, which all versions accept.
- * GS_ENOMEM. */
+ * Therefore `aliases`, unless 0, go into the token, as a last origin without events. GS_ENOMEM. */
 int gs_document_tag(const char *etag, const struct gs_context *context, uint64_t aliases, struct gs_buffer *out);
 
 #endif

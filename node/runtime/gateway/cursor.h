@@ -8,8 +8,7 @@
  * No event is skipped, but covered events may be repeated.
  *
  * A cursor may carry an *annex*: bytes with which its issuer refines the position. The annex is stored in TOKEN as
- * entries with sequence number 0, which cover no event. A node without support for annexes therefore accepts the
- * cursor.
+ * entries with sequence number 0, which cover no event.
  *
  * Sequence numbers do not distinguish the histories of a fork. Further entries of that kind therefore have a *prefix*
  * for each origin: 24 bits of the hash of the batch with its last covered event, which depends on all earlier batches.

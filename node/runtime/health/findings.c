@@ -54,7 +54,7 @@ static const struct kind {
     {"proxy_unusable", CHECK, "clients cannot reach the node, or all count as one address",
      "correct proxy.env or the certificate, and restart globalstate-proxy"},
     {"region_unchecked", CHECK, "mistakes in that region are not listed here",
-     "start or upgrade the region and let it connect, or run the doctor against its own URL"},
+     "start the region and let it connect, or run the doctor against its own URL"},
     {"revocations_differ", CHECK, "a token that is revoked in one region still works in another",
      "give every region the same JWT_DENY_FILE, and reload the nodes"},
     {"secret_readable", FILE_WARNING,

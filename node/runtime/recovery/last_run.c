@@ -20,9 +20,9 @@ enum {
     END_SIZE = 8 + GS_HASH_SIZE, /* a sequence number in native byte order, and a hash */
     SUM_SIZE = 16,               /* the checksum of all preceding bytes */
     SUM_AT = HEAD_SIZE + GS_INCARNATION_SIZE + 8 + 2 * END_SIZE,
-    PROGRESS_AT = SUM_AT + SUM_SIZE, /* version 0.4 reads and writes only the bytes before `homes_progress` */
+    PROGRESS_AT = SUM_AT + SUM_SIZE, /* a file of release 0.4 ends here */
     ERASURES_AT = PROGRESS_AT + 8,
-    DISPLACED_AT = ERASURES_AT + 1, /* version 0.7 reads and writes only the bytes before it */
+    DISPLACED_AT = ERASURES_AT + 1, /* a file of release 0.7 ends here */
     FILE_SIZE = DISPLACED_AT + GS_INCARNATION_SIZE + END_SIZE,
     PATH_SIZE = 4096,
     NAME_BYTES = 8 /* the bytes of the key that name the file */

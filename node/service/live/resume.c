@@ -14,7 +14,7 @@
 #include <string.h>
 
 /* annex := flags, checksum, (run, tick)?, (selector, last id)?, ([origin, parts, first, limit]…)? as MessagePack.
- * The high bits of the flags, which earlier releases ignore, are the XOR of the prefixes of the limits ahead, or 0. */
+ * The high bits of the flags are the XOR of the prefixes of the limits ahead, or 0. */
 enum { HAS_VOLATILE = 1, HAS_SNAPSHOT = 2, HAS_ORIGINS = 4, HAS_WINDOW = 8, LIMITS_SHIFT = 8 };
 enum { ANNEX_ORIGINS_MAX = 24 /* with more, a cursor has no window */ };
 

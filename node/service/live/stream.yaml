@@ -22,8 +22,7 @@
       the whole event is resent. If the connection ends a second time within the same event, delivery continues with the
       first message that the client has not received.
 
-      If the connection ends while the initial states are loading, send the last cursor as `page`. If you send that
-      cursor as `since`, a node that runs an older release skips the remaining states without an error. When a client
+      If the connection ends while the initial states are loading, send the last cursor as `page`. When a client
       resumes in another region, that region does not resend events that the cursor covers. The `version` of an
       aggregate still counts those events, so it can grow by more than `merged` although the client has missed nothing.
 

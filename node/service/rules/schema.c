@@ -402,7 +402,7 @@ int gs_handle_put_schema(struct gs_request *request, struct gs_response *respons
     if (error == 0) {
         error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &against->document, fault);
     }
-    /* Earlier releases cannot read a schema that has a float as its number of seconds. */
+    /* A schema is stored in one form, whether the client writes 30 or 30.0. */
     if (error == 0 && gs_whole_normalize(against->document, &request->arena, &against->document) != 0) {
         error = gs_fault_set(fault, GS_ENOMEM);
     }

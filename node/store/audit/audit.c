@@ -126,8 +126,7 @@ static struct gs_slice clean(struct gs_slice text, uint8_t space[GS_AUDIT_TEXT_M
     return text.length <= GS_AUDIT_TEXT_MAX && is_plain(text) ? text : clean_up_to(text, space, GS_AUDIT_TEXT_MAX);
 }
 
-/* The column request_id holds "ID[@TRACEPARENT][ REASON]". More columns would need a migration, after which the
- * previous release could not open the store. show_request splits the parts again. */
+/* The column request_id holds "ID[@TRACEPARENT][ REASON]". show_request splits the parts again. */
 static struct gs_slice join_request(const struct gs_audit_entry *entry, uint8_t space[GS_AUDIT_ID_AND_REASON_MAX]) {
     if (entry->traceparent.length == 0 && entry->reason.length == 0) {
         return clean(entry->request_id, space);

@@ -18,7 +18,7 @@ enum {
     GS_KEPT_MARKS_WITH_TIMERS = GS_KEPT_MARKS_SIZE + 8 + 4, /* indexed values follow the timers */
     GS_KEPT_MARKS_MAX = GS_KEPT_MARKS_WITH_TIMERS + GS_KEEP_INDEXED_MAX
 };
-/* Returns their size. Releases up to 0.3 ignore marks with timers, and those up to 0.5 marks with indexed values. */
+/* Returns their size. */
 size_t gs_kept_marks_write(const struct gs_keep_state *state, uint8_t ret_marks[GS_KEPT_MARKS_MAX]);
 /* Fills in `state->marks`, whose indexed values borrow from `bytes`. Bytes that are missing or damaged are no marks:
  * the state itself says what they would. */
