@@ -53,6 +53,8 @@ def execute(server, script):
         env={"PATH": f"{server.bin}:{os.environ['PATH']}", "LC_ALL": "C.UTF-8", "PGTZ": "UTC", "PGUSER": "postgres",
              "PGHOST": server.directory, "PGPORT": str(server.port), "PGDATABASE": DATABASE})
     rows = sorted(row for row in TIMESTAMP.sub("(time)", done.stdout).splitlines() if not OWN_ROW.search(row))
+    if "age(datfrozenxid)" in script:  # it counts transactions, whose number differs between any two runs
+        rows = [re.sub(r"\d+", "(number)", row) for row in rows]
     return {"rows": rows, "errors": done.stderr.splitlines()}
 
 
