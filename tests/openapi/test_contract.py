@@ -36,11 +36,12 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
 # Or a reboot while a region is down (test_confirm_disk.py), or regions that are linked (test_drain.py).
 # Or a split (test_split_readers.py), a suspension (test_suspend.py), or other writes that win twenty races in a row.
 # Or a whole deployment (test_revisions.py, which checks the responses against the document).
+# Or a memory budget (test_request_bounds.py).
 NEEDS_ANOTHER = {("rollBackState", 409, "insufficient_rights"), ("deleteState", 409, "insufficient_rights"),
                  ("rollBackState", 504, "not_yet_stored"), ("banSubject", 422, "too_large"),
                  ("rollBackState", 422, "cross_shard"), ("rollBackEvents", 422, "cross_shard"),
                  ("rollBackEvents", 504, "not_yet_stored"), ("rollBackEvents", 409, "version_conflict"),
-                 ("confirmDisk", 200, None),
+                 ("confirmDisk", 200, None), ("listStates", 422, "too_large"),
                  ("drainRegion", 200, None),
                  ("drainRegion", 409, "drain_canceled"), ("drainRegion", 409, "last_region"),
                  ("drainRegion", 504, "not_yet_stored"),
