@@ -221,6 +221,22 @@ static void test_a_damaged_entry_hides_no_key(void **state) {
     assert_int_equal(visit_files(fixture, false, 0), 1);
 }
 
+/* Release 0.8 regards a file as damaged unless it has a Bloom filter that all its keys pass. */
+static void test_a_file_has_a_filter_that_every_key_passes(void **state) {
+    struct fixture *fixture = *state;
+    uint8_t expected[8 + 64] = {1}, found[sizeof expected];
+    char path[128];
+    memset(expected + 8, 0xff, 64);
+    assert_int_equal(add(fixture, 0, 100, 100), 0);
+    (void)first_file(fixture, path);
+    FILE *file = fopen(path, "rb");
+    assert_non_null(file);
+    assert_int_equal(fseek(file, 16, SEEK_SET), 0);
+    assert_int_equal(fread(found, sizeof found, 1, file), 1);
+    assert_int_equal(fclose(file), 0);
+    assert_memory_equal(found, expected, sizeof found);
+}
+
 static void test_no_flipped_bit_or_truncation_hides_a_key(void **state) {
     enum { KEYS = 4 };
     struct fixture *fixture = *state;
@@ -436,6 +452,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_old_ones_go, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_new_keys_seldom_need_the_disk, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_damaged_entry_hides_no_key, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_file_has_a_filter_that_every_key_passes, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_no_flipped_bit_or_truncation_hides_a_key, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_missing_file_blocks_its_keys_until_it_returns, open_fixture,
                                         close_fixture),

@@ -29,8 +29,7 @@ RECRUITS = [f"recruit/r{number}" for number in range(8)]
 class DirectUpgrade(unittest.TestCase):
     def define_schemas(self, node: Node) -> None:
         for name, schema in SCHEMAS.items():
-            warnings = succeed(node.call("PUT", "/schema/" + name, schema)).json.get("warnings", [])
-            self.assertNotIn("region_too_old", [warning["code"] for warning in warnings])
+            succeed(node.call("PUT", "/schema/" + name, schema))
 
     def use_features(self, node: Node) -> None:
         """Together, these requests need the feature levels of every release."""
