@@ -409,12 +409,6 @@ static void test_it_is_not_stored_in_time(void **state) {
     assert_int_equal(command->result.write.stored_count, 2);
     assert_shows(fixture, "a", "{'x':1}");
     gs_command_free(command);
-    command = ask_for("[{'op':'set','path':'/x','value':2}]", &answered);
-    command->request.write.stored_in = 5; /* there are four */
-    core_ask(fixture, command);
-    assert_int_equal(command->error, GS_EINVAL);
-    assert_shows(fixture, "a", "{'x':1}");
-    gs_command_free(command);
 }
 
 static struct gs_command *new_stored(const char *id, uint32_t regions, int *answered) {

@@ -104,7 +104,7 @@ static void test_an_immediate_response_ends_the_step(void **state) {
     struct gs_command *commands[QUEUED];
     int answered = 0;
     make_queue(commands, &answered);
-    commands[1]->request.write.stored_in = 9;
+    commands[1]->request.write.count = 0;
     assert_int_equal(offer(fixture, commands, 0), 2);
     assert_int_equal(answered, 1);
     assert_int_equal(commands[1]->error, GS_EINVAL);

@@ -44,13 +44,10 @@ bool gs_calls_is_duplicate(struct gs_core *core, struct gs_command *command) {
 }
 
 /* No client waits for a timer. If a suspension loses its run, the timer is still set, and the heir runs it. */
-static void apply_stored_in(struct gs_core *core, struct gs_command *command,
-                            const struct gs_action_definition *definition) {
+static void apply_stored_in(struct gs_command *command, const struct gs_action_definition *definition) {
     struct gs_write_request *request = &command->request.write;
     if (definition != NULL && definition->stored_in > 1 && !request->call->is_dry_run && request->call->hooks == NULL) {
-        const uint32_t regions = gs_elsewhere_regions(core);
-        const uint32_t declared = definition->stored_in < regions ? definition->stored_in : regions;
-        request->stored_in = declared > request->stored_in ? declared : request->stored_in;
+        request->stored_in = definition->stored_in > request->stored_in ? definition->stored_in : request->stored_in;
         request->call->progress.declares_stored_in = true;
     }
 }
@@ -62,7 +59,7 @@ void gs_calls_begin(struct gs_core *core, struct gs_command *command) {
         command->request.write.recalled = NULL;
         command->request.write.stored_in = 0;
     }
-    apply_stored_in(core, command, gs_actions_definition(core, gs_call_action(call))); /* a replay has no run */
+    apply_stored_in(command, gs_actions_definition(core, gs_call_action(call))); /* a replay has no run */
     call->write.undivided = true;
     call->write.check_steps_max = CHECK_STEPS_MAX;
     call->progress.is_open = true;
@@ -114,7 +111,7 @@ static int invoke(struct gs_action_run *run, struct gs_script_pause *pause, stru
     if (error != 0) {
         return error;
     }
-    apply_stored_in(run->core, run->command, &action->definition); /* it may have changed during a wait */
+    apply_stored_in(run->command, &action->definition); /* it may have changed during a wait */
     const char *region = run->core->origins.self->region;
     const struct gs_script_host host = gs_action_host(run);
     struct gs_script_call input = {.host = &host,

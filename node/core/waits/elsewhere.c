@@ -164,6 +164,9 @@ static int retry(struct gs_core *core, struct gs_command *command, struct gs_upd
 
 int gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     if (command->kind == GS_COMMAND_WRITE) {
+        uint32_t *wanted = &command->request.write.stored_in;
+        const uint32_t regions = *wanted > 1 ? gs_elsewhere_regions(core) : 1;
+        *wanted = *wanted < regions ? *wanted : regions;
         gs_peer_lease_check_response(core, command);
     }
     if (command->kind != GS_COMMAND_WRITE || command->request.write.stored_in < 2 || command->error != 0) {

@@ -176,11 +176,6 @@ GATE(limits) {
     if (command->request.write.count == 0 || command->request.write.count > GS_BATCH_EVENTS_MAX) {
         return gs_gate_reject(command, GS_EINVAL);
     }
-    const uint32_t regions = command->request.write.stored_in > 1 ? gs_elsewhere_regions(core) : 1;
-    if (command->request.write.stored_in > regions) {
-        gs_problem_set(&command->problem, GS_EINVAL, "Stored-In", "the cluster has only %u regions", (unsigned)regions);
-        return gs_gate_reject(command, GS_EINVAL);
-    }
     return GS_GATE_PASS;
 }
 

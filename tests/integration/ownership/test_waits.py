@@ -68,10 +68,10 @@ class Waits(unittest.TestCase):
                 {"op": "increment", "path": "/gold", "by": 5}]},
                 {"Stored-In": stored_in, "Wait": wait, "Idempotency-Key": key})
 
-        self.assertEqual(buy("3").status, 200)
+        self.assertEqual(buy("4").status, 200)  # capped at three
         for region in REGIONS:  # on disk there, so that it is shown
             self.assertEqual(self.cluster[region].state("player/ada"), {"gold": 5})
-        for wrong in ("4", "0", "two"):
+        for wrong in ("0", "two"):
             answer = buy(wrong)
             self.assertEqual((answer.status, answer.json["field"]), (400, "Stored-In"), answer)
         self.cluster[AP].kill()
