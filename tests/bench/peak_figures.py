@@ -2,7 +2,7 @@
 
 usage: peak_figures.py GLOBALSTATE BUILD/tests/bench/peak_client [--limit database|cpu]... [--verbose]
 
-The regions have the safeguards of deploy/production.env. This is a scale model: either a trigger limits the bytes per
+The regions have the two choices of deploy/production.env. This is a scale model: either a trigger limits the bytes per
 second of each database's log, or each node is paused whenever it has used its share of a core. Game servers first
 measure the capacity. They then make purchases at half of it, at five times it for 15 s, and at half of it again.
 
@@ -203,7 +203,7 @@ def run(options: argparse.Namespace, limit: str) -> int:
     with contextlib.ExitStack() as stack:
         databases = [stack.enter_context(Postgres()) for _ in range(3)]
         cluster = stack.enter_context(Cluster(options.program, start=False, GS_SYNC_INTERVAL=None, GS_HTTP_THREADS=None,
-                                              GS_SQL_LAYOUT="compact", **production.safeguards()))
+                                              GS_SQL_LAYOUT="compact", **production.choices()))
         for node, database in zip(cluster, databases):
             node.extra["DATABASE_URL"] = database.url()
         cluster.start()

@@ -137,7 +137,7 @@ def play(options: argparse.Namespace, history: History, logs: Path) -> None:
     with contextlib.ExitStack() as stack:
         servers = [stack.enter_context(Postgres(shared_buffers="16MB")) for _ in range(3)]
         cluster = stack.enter_context(Cluster(options.program, network=Network(), start=False,
-                                              **{**production.safeguards(), **SHORTER}))
+                                              **{**production.choices(), **SHORTER}))
         stack.callback(lambda: [(logs / f"{node.region}.log").write_text(node.log()) for node in cluster])
         databases = {node.region: server for node, server in zip(cluster, servers)}
         for node, layout in zip(cluster, dice.sample(("compact", "compact", "plain"), 3)):

@@ -4,7 +4,7 @@ test('front_door', files('front_door.sh'), args: [meson.project_source_root()], 
 # The rules for Prometheus.
 test('alerts', python3, args: [files('alerts.py'), meson.project_source_root()], suite: 'tidy', timeout: 120)
 
-# production.env and its safeguards. The test uses libfaketime, with which sanitizers cannot run.
+# production.env and its settings. The test uses libfaketime, with which sanitizers cannot run.
 if get_option('b_sanitize') == 'none'
   test('production', python3, args: [files('production.py'), globalstate_exe], suite: 'integration', timeout: 400)
 endif

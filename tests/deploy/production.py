@@ -1,4 +1,4 @@
-"""Starts three regions with deploy/production.env, and observes each of its safeguards from outside.
+"""Starts three regions with deploy/production.env, and observes its settings from outside.
 
 The test replaces only paths, addresses and the region's name.
 
@@ -14,6 +14,7 @@ import unittest
 from pathlib import Path
 from typing import Any
 
+from support import production
 from support.cluster import REGIONS, Cluster, clean_environment
 from support.http_client import SECRET, Client, token
 from support.timed_node import FAKETIME_SETTINGS, TimedNode
@@ -46,7 +47,7 @@ class ProductionNode(TimedNode):
         settings["SERVER_ADDR"] = f"127.0.0.1:{self.http_port}"
         places = ("GS_REGION", "GS_SEEDS", "GOSSIP_ADDR", "GS_DATA_DIR", "GS_WITNESS_DIR")
         clock = (*FAKETIME_SETTINGS, "FAKETIME_TIMESTAMP_FILE", "FAKETIME_NO_CACHE")
-        return {**clean_environment(), **settings, **{name: usual[name] for name in (*places, *clock)}}
+        return {**clean_environment(), **settings, **self.extra, **{name: usual[name] for name in (*places, *clock)}}
 
     def file(self, name: str) -> Path:
         return Path(self.directory, name)
@@ -110,9 +111,11 @@ class Running(unittest.TestCase):
         self.assertEqual(self.node.call("GET", "/state/player/uninvited", bearer="").status, 401)
         wait_for("the log line", lambda: "/state/player/uninvited" in self.node.log())
 
-    def test_every_region_declares_its_period_of_suspension(self) -> None:
-        for node in self.cluster:
-            wait_for("the period", lambda node=node: node.status()["suspendAfterMs"] == 20_000)
+    def test_no_shipped_file_enables_suspension_or_retention(self) -> None:
+        files = [path for path in (FILE.parents[1] / "Containerfile", *FILE.parent.rglob("*"))
+                 if path.is_file() and path.suffix not in (".md", ".pyc")]
+        self.assertEqual([(path.name, line) for path in files for line in path.read_text(errors="replace").splitlines()
+                          if not line.lstrip().startswith("#") and any(map(line.count, production.choices()))], [])
 
 
 class Changing(unittest.TestCase):
@@ -130,11 +133,14 @@ class Changing(unittest.TestCase):
         cluster[US].start(wait=False)
         wait_for("the node serves", lambda: node.read_status() == 200)
 
-    def test_events_are_removed_after_a_year(self) -> None:
+    def test_the_choices_declare_a_period_and_remove_events_after_a_year(self) -> None:
         cluster = self.enterContext(create())
+        for each in cluster:
+            each.extra.update(production.choices())
         cluster.start()
         cluster.wait_linked()
         node = cluster[EU]
+        wait_for("the period", lambda: all(each.status()["suspendAfterMs"] == 20_000 for each in cluster))
         for _ in range(3):
             node.write("player/ada", ADD)
         cluster.wait_converged()

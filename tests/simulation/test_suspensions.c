@@ -69,7 +69,7 @@ static struct sim_world *open_early_fences(uint32_t nodes, uint32_t period_ms) {
     return open_plan(&plan);
 }
 
-/* The settings of deploy/production.env. */
+/* The period that deploy/production.env offers, and the default fence. */
 static int open_as_in_production(void **state) {
     *state = open_early_fences(NODES, 20000);
     return 0;

@@ -12,6 +12,8 @@
 #include "node/cli/deployment/settings_file.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
+#include "node/model/retention.h"
+#include "node/runtime/config/config.h"
 #include "node/store/engine.h"
 
 #include <errno.h>
@@ -21,7 +23,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { TOKEN_DAYS = 30, SECRET_BYTES = 48, FILE_MAX = 16 * 1024 * 1024 };
+enum { TOKEN_DAYS = 30, DAY_MS = 86400000, SECRET_BYTES = 48, FILE_MAX = 16 * 1024 * 1024 };
 
 #define TEXT(slice) (int)(slice).length, (const char *)(slice).bytes
 
@@ -40,6 +42,9 @@ struct setup {
 struct change {
     const char *name, *value;
 };
+
+/* The settings that flags write into a new template. */
+enum { CLUSTER, SUSPEND_AFTER, RETENTION, SQL_STATES, CHOICES };
 
 /* The result is valid until the next call. `region` is "." for a shared file. */
 static const char *path_of(struct setup *setup, const char *region, const char *name) {
@@ -93,26 +98,61 @@ static void edit(struct gs_slice text, const struct change *changes, size_t coun
     }
 }
 
-static int read_template(struct setup *setup, const char *cluster) {
-    const int error = read_file(setup, ".", "template.env", &setup->template);
-    const struct gs_slice named = gs_settings_find(gs_contents_of(&setup->template), "GS_CLUSTER");
-    if (error != 0) {
-        return error;
+static int check_choices(struct setup *setup, const struct change choices[CHOICES]) {
+    if (choices[SUSPEND_AFTER].value != NULL && setup->list.count < 3) {
+        return gs_problem_set(&setup->problem, GS_EINVAL, NULL, "--suspend-after needs three or more regions");
     }
-    if (setup->template.length > 0) {
-        return cluster == NULL || gs_slice_is(named, cluster)
-                   ? 0
-                   : gs_problem_set(&setup->problem, GS_EINVAL, NULL,
-                                    "%s is for the cluster %.*s; use another --out for another cluster", setup->path,
-                                    TEXT(named));
+    for (uint32_t i = 0; choices[SQL_STATES].value != NULL && i < setup->list.count; i++) {
+        if (gs_store_file(setup->list.regions[i].database_url) != NULL) {
+            return gs_problem_set(&setup->problem, GS_EINVAL, NULL,
+                                  "--current-states needs PostgreSQL, but %s has SQLite", setup->list.regions[i].name);
+        }
+    }
+    return 0;
+}
+
+/* An existing template stays as it is, so a flag must agree with it. */
+static int read_template(struct setup *setup, const struct change choices[CHOICES]) {
+    const char *cluster = choices[CLUSTER].value;
+    int error = read_file(setup, ".", "template.env", &setup->template);
+    for (const struct change *it = choices; error == 0 && setup->template.length > 0 && it < choices + CHOICES; it++) {
+        if (it->value != NULL &&
+            !gs_slice_is(gs_settings_find(gs_contents_of(&setup->template), it->name), it->value)) {
+            error = gs_problem_set(&setup->problem, GS_EINVAL, NULL, "%s does not have %s='%s'; %s", setup->path,
+                                   it->name, it->value,
+                                   it == &choices[CLUSTER] ? "use another --out for another cluster"
+                                                           : "set it there and in each globalstate.env");
+        }
+    }
+    if (error != 0 || setup->template.length > 0) {
+        return error;
     }
     if (cluster == NULL || !gs_region_name_valid(cluster, strlen(cluster))) {
         return gs_problem_set(
             &setup->problem, GS_EINVAL, NULL,
             "a new cluster needs --cluster with a name from A-Z a-z 0-9 _ . -, such as mygame-production");
     }
-    edit(gs_characters_of(gs_gen_support_env), &(struct change){"GS_CLUSTER", cluster}, 1, &setup->template);
+    edit(gs_characters_of(gs_gen_support_env), choices, CHOICES, &setup->template);
     return 0;
+}
+
+/* The template decides, because an earlier run or the operator may have written it. */
+static void print_losses(const struct setup *setup) {
+    const struct gs_slice period = gs_settings_find(gs_contents_of(&setup->template), "GS_SUSPEND_AFTER");
+    const struct gs_slice retention = gs_settings_find(gs_contents_of(&setup->template), "GS_RETENTION");
+    if (period.length > 0 && !gs_slice_is(period, "0") && setup->list.count >= 3) {
+        gs_print("GS_SUSPEND_AFTER is %.*s: the others take over from a region that has failed for that many "
+                 "milliseconds, and its unreplicated writes can be lost, although they were acknowledged.\n",
+                 TEXT(period));
+    } else {
+        gs_print("No region is suspended automatically, so writes that need a failed region wait for it.\n");
+    }
+    if (retention.length > 0 && !gs_slice_is(retention, "forever")) {
+        gs_print("GS_RETENTION is %.*s: older events are lost for history, rollbacks and SQL. Current states remain.\n",
+                 TEXT(retention));
+    } else {
+        gs_print("Events are retained forever, so the databases keep growing.\n");
+    }
 }
 
 /* Finds the region's existing key: in the list, in its folder, or in the trust file. These must not contradict. */
@@ -364,9 +404,10 @@ static int write_region(struct setup *setup, const struct gs_listed_region *regi
     return error;
 }
 
-static int run(struct setup *setup, const char *list_path, const char *cluster) {
+static int run(struct setup *setup, const char *list_path, const struct change choices[CHOICES]) {
     int error = gs_region_list_read(list_path, &setup->list, &setup->problem);
-    error = error != 0 ? error : read_template(setup, cluster);
+    error = error != 0 ? error : check_choices(setup, choices);
+    error = error != 0 ? error : read_template(setup, choices);
     error = error != 0 ? error : read_file(setup, ".", "trust", &setup->trust_text);
     if (error == 0 && setup->trust_text.length > 0) {
         error = gs_trust_file_read(setup->path, &setup->trust, &setup->problem);
@@ -387,24 +428,46 @@ static int run(struct setup *setup, const char *list_path, const char *cluster) 
 
 int gs_cli_setup(int argc, char **argv) {
     static struct setup setup = {.folder = "cluster"};
-    const char *cluster = NULL;
+    struct change choices[CHOICES] = {
+        {.name = "GS_CLUSTER"}, {.name = "GS_SUSPEND_AFTER"}, {.name = "GS_RETENTION"}, {.name = "GS_SQL_STATES"}};
+    struct gs_retention retention;
+    uint64_t period_ms = 0;
+    bool has_states = false;
     const char *list = NULL;
     struct gs_option options[] = {
-        {"cluster", "name of the game and its environment; required for a new cluster", .value = &cluster},
+        {"cluster", "name of the game and its environment; required for a new cluster",
+         .value = &choices[CLUSTER].value},
         {"out", "folder for the files (default cluster); no file in it is overwritten", .value = &setup.folder},
+        {"suspend-after",
+         "suspend a region that has failed for this many milliseconds, such as 20000; its unreplicated writes can be "
+         "lost",
+         .value = &choices[SUSPEND_AFTER].value},
+        {"retention", "remove events after this period, such as 365d; they are lost for history, rollbacks and SQL",
+         .value = &choices[RETENTION].value},
+        {"current-states", "fill PostgreSQL's table current_states for all types", .flag = &has_states},
         {0},
     };
-    if (gs_options_parse("setup", "LIST [--cluster NAME] [--out DIR]", argc, argv, options, &list, 1) != 1) {
+    if (gs_options_parse(
+            "setup", "LIST [--cluster NAME] [--out DIR] [--suspend-after MS] [--retention RULES] [--current-states]",
+            argc, argv, options, &list, 1) != 1) {
         return gs_cli_usage("setup", "name a file with one line for each region: REGION HOST DATABASE_URL");
     }
     if (setup.folder[0] == '\0' || strlen(setup.folder) > PATH_MAX / 2) {
         return gs_cli_usage("setup", "--out must have 1 to %d bytes", PATH_MAX / 2);
     }
-    const int error = run(&setup, list, cluster);
-    if (error == 0 && setup.list.count < 3) {
-        gs_print("With fewer than three regions, none can take over from a failed one, so GS_SUSPEND_AFTER is off.\n");
+    if (choices[SUSPEND_AFTER].value != NULL &&
+        !gs_option_number("setup", "suspend-after", choices[SUSPEND_AFTER].value, GS_SUSPEND_AFTER_MIN_MS, DAY_MS,
+                          &period_ms)) {
+        return 2;
     }
+    if (choices[RETENTION].value != NULL &&
+        gs_retention_parse(choices[RETENTION].value, &retention, &setup.problem) != 0) {
+        return gs_cli_usage("setup", "--retention: %s", setup.problem.detail);
+    }
+    choices[SQL_STATES].value = has_states ? "*" : NULL;
+    const int error = run(&setup, list, choices);
     if (error == 0) {
+        print_losses(&setup);
         gs_print("Keep %s secret, because it has the keys and passwords. After the start, check the cluster:\n"
                  "    globalstate doctor --url %s --token-file %s --probe\n",
                  setup.folder, setup.list.regions[0].url, path_of(&setup, ".", "admin-token"));

@@ -1,16 +1,15 @@
-"""With the outage settings of deploy/production.env, calls with a library's default time limit outlast a failover.
+"""With the period that deploy/production.env offers, calls with a library's default time limit outlast a failover.
 
 usage: test_default_limits.py GLOBALSTATE DRIVER..."""
-import re
 import signal
 import sys
 import tempfile
 import time
 import unittest
-from pathlib import Path
 from typing import Any
 
 from driver import WAIT_SECONDS, Driver, build
+from support import production
 from support.cluster import Cluster, assert_replicated
 from support.http_client import token
 from support.players import put_schema
@@ -18,9 +17,7 @@ from support.suspensions import wait_declared, wait_suspended
 from support.waits import wait_for
 
 PROGRAM, *LIBRARIES = sys.argv[1:]
-FILE = Path(__file__).resolve().parents[3] / "deploy/production.env"
-SETTINGS = dict(re.findall(r"(?m)^(GS_(?:SUSPEND_AFTER|FENCE_AFTER|AWAIT_PEER))=(.*)",
-                           FILE.read_text()))
+SETTINGS = production.choices()
 FAILOVER_SECONDS = 5  # beyond the period; the simulator's check `failover` enforces this limit
 
 

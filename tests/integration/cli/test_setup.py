@@ -16,6 +16,7 @@ from support.postgres import Postgres
 PROGRAM = os.path.abspath(sys.argv.pop(1))
 EU, US, AP = REGIONS
 PASSWORD = "pw-4711-zebra"
+LINES = [f"{region} {region}.example postgres://gs:{PASSWORD}@{region}.internal/gs" for region in REGIONS]
 
 
 def run(*arguments):
@@ -56,9 +57,9 @@ class Setup(unittest.TestCase):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.out, self.list = self.root / "cluster", self.root / "regions.txt"
 
-    def setup(self, *lines, status=0):
+    def setup(self, *lines, flags=(), status=0):
         self.list.write_text("\n".join(lines))
-        done = run("setup", self.list, "--cluster", "game-live", "--out", self.out)
+        done = run("setup", self.list, "--cluster", "game-live", "--out", self.out, *flags)
         self.assertEqual(done.returncode, status, done)
         self.assertNotIn(PASSWORD, done.stdout + done.stderr)
         return done
@@ -108,6 +109,32 @@ class Setup(unittest.TestCase):
         done = self.setup(lines[0].replace("db.example", "other.example"), *lines[1:])
         self.assertIn("its DATABASE_URL differs", done.stdout)
         self.assertEqual(contents(self.out), after)
+
+    def chosen(self, region):
+        lines = (self.out / region / "globalstate.env").read_text().splitlines()
+        return [line for line in lines if line.startswith(("GS_SUSPEND", "GS_FENCE", "GS_RETENTION", "GS_SQL_STATES"))]
+
+    def test_no_data_is_discarded_without_a_flag(self):
+        self.assertNotIn("lost", self.setup(*LINES).stdout)
+        self.assertEqual([self.chosen(region) for region in REGIONS], [[]] * 3)
+        before = contents(self.out)
+        self.assertIn("template.env does not have GS_RETENTION='30d'",
+                      self.setup(*LINES, flags=["--retention", "30d"], status=1).stderr)
+        self.assertEqual(contents(self.out), before)
+
+    def test_the_flags_say_what_can_be_lost(self):
+        flags = ["--suspend-after", "20000", "--retention", "combat=30d,*=365d", "--current-states"]
+        for lines, wrong, status, cause in ((LINES[:2], flags, 1, "three or more regions"),
+                                            ([*LINES, "sa sa.example sqlite:/a.db"], flags, 1, "sa has SQLite"),
+                                            (LINES, ["--suspend-after", "20"], 2, "from 5000"),
+                                            (LINES, ["--retention", "1y"], 2, "the period must be")):
+            self.assertIn(cause, self.setup(*lines, flags=wrong, status=status).stderr)
+            self.assertFalse(self.out.exists())
+        for given in (flags, flags, []):
+            self.assertRegex(self.setup(*LINES, flags=given).stdout,
+                             "GS_SUSPEND_AFTER is 20000: .* can be lost.*\nGS_RETENTION is combat=30d,.* are lost")
+        self.assertEqual(self.chosen(AP),
+                         ["GS_SQL_STATES='*'", "GS_SUSPEND_AFTER='20000'", "GS_RETENTION='combat=30d,*=365d'"])
 
     def test_a_bad_list_writes_nothing(self):
         good = "eu a.example sqlite:/a.db"
