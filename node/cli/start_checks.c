@@ -55,9 +55,6 @@ void gs_start_warn_of_settings(const struct gs_serve_config *config, const struc
         gs_log(GS_LOG_WARNING, "setting_unused",
                "GS_SQL_LAYOUT is a setting for PostgreSQL, but DATABASE_URL is not set, so the region runs on SQLite");
     }
-    if (config->fence_after_ms != 0 && config->suspend_after_ms == 0) {
-        gs_log(GS_LOG_WARNING, "setting_unused", "GS_FENCE_AFTER is ignored, because GS_SUSPEND_AFTER is not set");
-    }
     if (is_loopback(config->trusted_proxies) && strchr(config->trusted_proxies, ',') == NULL &&
         !is_loopback(config->server_addr)) {
         gs_log(GS_LOG_WARNING, "http_exposed",

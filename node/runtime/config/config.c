@@ -195,10 +195,10 @@ static const struct {
                        "milliseconds without contact, or without the ability to write, after which the other regions "
                        "suspend this one, which stops using its homes before then; at least 5000, or 0: never",
                        .least = 0, .most = UINT64_C(86400000)},
-    [FENCE_AFTER] = {"GS_FENCE_AFTER", "fence-after", "0",
+    [FENCE_AFTER] = {"GS_FENCE_AFTER", "fence-after", "3000",
                      "with GS_SUSPEND_AFTER: milliseconds without a response from any peer, after which this region "
-                     "rejects new writes that need a home or rights; at least 2000, or 0: when its peer lease expires",
-                     .least = 0, .most = UINT64_C(86400000)},
+                     "rejects new writes that need a home or rights; less than nine tenths of GS_SUSPEND_AFTER",
+                     .least = GS_FENCE_AFTER_MIN_MS, .most = UINT64_C(86400000)},
     [SQL_LAYOUT] = {GS_LAYOUT_SETTING, "sql-layout", "plain",
                     "tables of a new PostgreSQL database: plain, or compact (a quarter of the size)",
                     .section = "Storage and retention"},
@@ -591,9 +591,9 @@ static int read_numbers(const char *values[SETTING_COUNT], struct gs_serve_confi
     if (error == 0) {
         error = read_number(values, FENCE_AFTER, &config->fence_after_ms, problem);
     }
-    if (error == 0 && config->fence_after_ms > 0 && config->fence_after_ms < GS_FENCE_AFTER_MIN_MS) {
+    if (error == 0 && config->suspend_after_ms > 0 && 10 * config->fence_after_ms >= 9 * config->suspend_after_ms) {
         error = gs_problem_set(problem, GS_EINVAL, "GS_FENCE_AFTER",
-                               "must be at least %d milliseconds, or 0 to turn it off", GS_FENCE_AFTER_MIN_MS);
+                               "must be less than nine tenths of GS_SUSPEND_AFTER, when the peer lease expires");
     }
     return error;
 }

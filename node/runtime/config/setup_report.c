@@ -90,7 +90,9 @@ static void write_settings(const struct gs_serve_config *config, struct gs_buffe
         write_text(texts[i].name, gs_characters_of(texts[i].text != NULL ? texts[i].text : ""), out);
     }
     gs_json_format(out, "GS_AUDIT_DAYS", "%" PRIu64, config->audit_days);
-    gs_json_format(out, "GS_FENCE_AFTER", "%" PRIu64, config->fence_after_ms);
+    if (config->suspend_after_ms > 0) { /* otherwise it has no effect, and is not compared */
+        gs_json_format(out, "GS_FENCE_AFTER", "%" PRIu64, config->fence_after_ms);
+    }
     gs_json_format(out, "GS_MAX_SKEW", "%" PRIu64, config->max_skew_ms);
     gs_json_format(out, "GS_SUSPEND_AFTER", "%" PRIu64, config->suspend_after_ms);
     write_list("GS_CORS_ORIGINS", config->cors_origins, out);

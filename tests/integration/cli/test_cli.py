@@ -258,11 +258,13 @@ class Settings(Cli):
                  ("GS_SYNC_INTERVAL", "0"), ("GS_HTTP_THREADS", "many"), ("GS_HTTP_THREADS", "99999999999999999999"),
                  ("GS_AUTH", "maybe"), ("GS_SEEDS", "nowhere"), ("GS_START_WAIT", "1.5"),
                  ("GS_HTTP_LOG", "loud"), ("GS_SCHEDULING", "fast"), ("GS_SUSPEND_AFTER", "1"),
-                 ("GS_SUSPEND_AFTER", "4999"), ("GS_SUSPEND_AFTER", "86400001"), ("GS_FENCE_AFTER", "1999")]
+                 ("GS_SUSPEND_AFTER", "4999"), ("GS_SUSPEND_AFTER", "86400001"), ("GS_FENCE_AFTER", "1999"),
+                 ("GS_FENCE_AFTER", "0")]
         for name, value in cases:
             done = self.serve(**{name: value})
             self.assertNotEqual(done.returncode, 0)
             self.one_line(done, done.returncode, name)
+        self.one_line(self.serve(GS_SUSPEND_AFTER="10000", GS_FENCE_AFTER="9000"), 2, "GS_FENCE_AFTER")
 
     def test_real_time_is_not_allowed(self):
         """Asked for without the right to it: said at once, and how to get it."""
