@@ -18,7 +18,7 @@
 
 struct request {
     const char *region, *rights_to, *reason;
-    bool json;
+    bool is_stopped, json;
 };
 
 static void make_body(const struct request *request, struct gs_buffer *body) {
@@ -59,7 +59,9 @@ static int retire(const struct request *request, const struct gs_shards *shards)
     struct gs_buffer body = {0};
     int status = 0;
     make_body(request, &body);
-    const long code = gs_cli_send(&client, "POST", &body, "/peers/%s/retire", request->region);
+    /* Also `false` is sent, so that a node which would not check the region rejects the request. */
+    const long code = gs_cli_send(&client, "POST", &body, "/peers/%s/retire?stopped=%s", request->region,
+                                  request->is_stopped ? "true" : "false");
     /* An earlier attempt may have succeeded in some shards. */
     if (code == 404 && gs_shards_are_several(shards) && is_retired(request, shards)) {
         gs_print(request->json ? "{\"shard\":%u,\"region\":\"%s\",\"alreadyRetired\":true}\n"
@@ -81,11 +83,13 @@ static int retire(const struct request *request, const struct gs_shards *shards)
 
 int gs_cli_retire(int argc, char **argv) {
     static const char synopsis[] =
-        "REGION [--url URL] [--rights-to REGION] [--reason TEXT] [--token-file FILE] [--shard I] [--json]";
+        "REGION [--stopped] [--url URL] [--rights-to REGION] [--reason TEXT] [--token-file FILE] [--shard I] [--json]";
     struct request request = {0};
     const char *region = NULL;
     struct gs_shards shards = {.command = "retire"};
     struct gs_option options[] = {
+        {"stopped", "state that the region is stopped; its unreplicated writes are discarded",
+         .flag = &request.is_stopped},
         gs_option_url(&shards, "node of a remaining region" GS_URL_HELP_DEFAULT),
         {"rights-to", "region that receives the bounded-counter rights (default: the region at --url)",
          .value = &request.rights_to},

@@ -38,8 +38,10 @@ static int post_to_all(struct gs_shards *shards, const char *path,
 int gs_cli_suspend(int argc, char **argv) {
     struct gs_shards shards = {.command = "suspend"};
     const char *region = NULL;
+    bool is_stopped = false;
     bool is_forced = false;
     struct gs_option options[] = {
+        {"stopped", "state that the region is stopped; its unreplicated writes can be lost", .flag = &is_stopped},
         {"force", "vote although this region's earlier incarnation may have voted against another", .flag = &is_forced},
         gs_option_url(&shards, "node of the region that takes over" GS_URL_HELP_DEFAULT),
         gs_option_token_file(&shards, GS_TOKEN_HELP_ADMIN),
@@ -47,13 +49,15 @@ int gs_cli_suspend(int argc, char **argv) {
         {0},
     };
     const uint32_t words =
-        gs_options_parse(shards.command, "REGION [--force] [--url URL] [--token-file FILE] [--shard I]", argc, argv,
-                         options, &region, 1);
+        gs_options_parse(shards.command, "REGION [--stopped] [--force] [--url URL] [--token-file FILE] [--shard I]",
+                         argc, argv, options, &region, 1);
     if (words != 1 || !gs_region_name_valid(region, strlen(region))) {
         return gs_cli_usage(shards.command, "name the failed region, as in: globalstate suspend eu-west");
     }
-    char path[GS_REGION_NAME_MAX + sizeof "/peers//suspend?force=true"];
-    (void)snprintf(path, sizeof path, "/peers/%s/suspend%s", region, is_forced ? "?force=true" : "");
+    /* Also `false` is sent, so that a node which would not check the region rejects the request. */
+    char path[GS_REGION_NAME_MAX + sizeof "/peers//suspend?stopped=false&force=true"];
+    (void)snprintf(path, sizeof path, "/peers/%s/suspend?stopped=%s%s", region, is_stopped ? "true" : "false",
+                   is_forced ? "&force=true" : "");
     return post_to_all(&shards, path, print_suspended);
 }
 

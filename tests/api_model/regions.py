@@ -209,7 +209,7 @@ class Regions:
         self.synchronise()
 
     def suspend(self, region: str) -> None:
-        answer = self.call(self.running()[0], "POST", f"/peers/{region}/suspend",
+        answer = self.call(self.running()[0], "POST", f"/peers/{region}/suspend?stopped=true",
                            transient=lambda answer: code_of(answer) in {*TRANSIENT, "suspension_refused"})
         assert answer.status == 200, answer
         self.is_suspended = True

@@ -125,7 +125,8 @@ def retire_guest(world: World) -> None:
     if region := world.facts.get("guest"):
         node = world.active[SQLITE_REGION]
         # After an interruption, the region may be retired already, which gives 404.
-        world.until("the retirement", lambda: node.call("POST", f"/peers/{region}/retire", {}).status in (200, 404))
+        world.until("the retirement",
+                    lambda: node.call("POST", f"/peers/{region}/retire?stopped=true", {}).status in (200, 404))
         world.wait_converged()
         if re.search(rf"^{region} \S+$", Path(world.cluster.trust_file).read_text(), re.MULTILINE):  # not yet revoked
             world.command(node, "trust", "revoke", "--file", world.cluster.trust_file, "--region", region)
@@ -196,7 +197,8 @@ def suspension(rehearsal: Rehearsal) -> None:
     with rehearsal.under_load("suspension and return", node.region, loses_disk=True) as row:
         write_in_isolation(rehearsal, node, counter)
         row.reached("failed")
-        world.until("the suspension", lambda: heir.call("POST", f"/peers/{node.region}/suspend").status == 200)
+        world.until("the suspension",
+                    lambda: heir.call("POST", f"/peers/{node.region}/suspend?stopped=true").status == 200)
         players = game.of_region(node.region, game.active)[:SAMPLE]
         with contextlib.closing(Caller(world, heir.region)) as caller:
             caller.write("POST", "/events", {"events": list(map(purchase, players))})

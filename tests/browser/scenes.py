@@ -146,7 +146,7 @@ def suspended(program: str) -> Cluster:
                                         ("/events", event("hero/ada", "promoted", title("Knight"))),
                                         ("/events", event("hero/bob", "quest.done", gain(7))))):
         assert lost.call("POST", path, body, {"Idempotency-Key": str(key)}).status in (200, 201)
-    wait_for("the suspension", lambda: heir.call("POST", f"/peers/{AP}/suspend").status == 200, SECONDS)
+    wait_for("the suspension", lambda: heir.call("POST", f"/peers/{AP}/suspend?stopped=true").status == 200, SECONDS)
     post(heir, [event("hero/ada", "promoted", title("Duke"), gain(-90))])
     network.heal()
     wait_for("the list", lambda: heir.call("GET", "/forks?allRegions=true").json["imports"]["refused"], SECONDS)

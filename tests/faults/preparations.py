@@ -179,7 +179,7 @@ def suspended(regions):
     victim.kill()
     heir.launch()
     other.launch()
-    heir.insist_on_command("suspend", victim.region)
+    heir.insist_on_command("suspend", victim.region, "--stopped")
     regions.ledger.write(heir, 2, 20)
     wait_replicated(regions)
 

@@ -158,6 +158,7 @@ process_tests = [
   ['lost_writes', files('membership/test_lost_writes.py'), [], 240],
   ['repeat_rules', files('membership/test_repeat.py'), ['Rules'], 240],
   ['repeat_later', files('membership/test_repeat.py'), ['LaterChanges'], 240],
+  ['no_loss_unasked', files('membership/test_no_loss_unasked.py'), [], 300],
   ['suspension_standbys', files('membership/test_suspension_features.py'), ['Standbys'], 600],
   ['suspension_drains', files('membership/test_suspension_features.py'), ['Drains'], 600],
   ['suspension_shards', files('membership/test_suspension_features.py'), ['Shards'], 600],

@@ -130,7 +130,8 @@ class Everything(unittest.TestCase):
                         body = {**body, "lease": self.lease()}
                     if operation.id in ("listTimers", "deleteTimer"):
                         self.set_timer()
-                    answer = self.call(operation.method.upper(), self.path(operation), body)
+                    query = "?stopped=true" if operation.id == "retirePeer" else ""
+                    answer = self.call(operation.method.upper(), self.path(operation) + query, body)
                     if operation.id == "confirmDisk":  # it succeeds only after a reboot: test_confirm_disk.py
                         self.assertEqual(answer.status, 404, answer)
                     elif operation.id == "drainRegion":  # it succeeds only with linked regions: test_drain.py
@@ -725,6 +726,7 @@ class Everything(unittest.TestCase):
         self.assertEqual((peers["ap-south"]["state"], peers["ap-south"]["retired"]), ("left", True))  # by test_1
         for region, status in (("ap-south", 404), ("mars", 404), ("eu-west", 400)):
             self.assertEqual(self.call("POST", f"/peers/{region}/retire", {}).status, status)
+        self.assertEqual(self.call("POST", "/peers/us-east/retire", {}).json["code"], "not_linked")
         for wrong in ({"rightsTo": "ap-south"}, {"rightsTo": "mars"}, {"rightsTo": 1}, {"reason": ""}, {"more": 1},
                       {"reason": "x" * 1025}):
             self.assertEqual(self.call("POST", "/peers/us-east/retire", wrong).status, 400, wrong)

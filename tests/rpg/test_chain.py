@@ -181,7 +181,7 @@ class Chain(unittest.TestCase):
         node.kill()
         node.extra["GS_TRUST_FILE"] = shutil.copy(self.cluster.trust_file, Path(node.directory, "trust"))
         self.world.regions.remove(ASIA)
-        self.assertIn("is retired", self.order(EU, "retire", ASIA))
+        self.assertIn("is retired", self.order(EU, "retire", ASIA, "--stopped"))
         self.command("trust", "revoke", "--file", self.cluster.trust_file, "--region", ASIA)
         self.reload()
         self.await_closings()  # The lost region's homes are unavailable until its incarnation is closed.

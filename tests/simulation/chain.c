@@ -519,6 +519,7 @@ static void order_retirement(struct sim_chain *chain, uint32_t index) {
     struct sim_world *world = chain->world;
     struct gs_command *command = chain->command = gs_command_new(GS_COMMAND_RETIRE);
     command->request.retire.region = name_of(chain, index, gs_arena_alloc(&command->arena, NAME_SIZE));
+    command->request.retire.is_stopped = true;
     if (sim_chance(&world->rng, 30)) {
         command->request.retire.heir =
             name_of(chain, pick(chain, is_serving, index), gs_arena_alloc(&command->arena, NAME_SIZE));

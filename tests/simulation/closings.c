@@ -81,6 +81,7 @@ void sim_order_retirement(struct sim_world *world, struct sim_node *node) {
         int length = snprintf(region, sizeof region, "region-%u", world->plan.nodes - 1);
         command->request.retire.region =
             gs_slice_make(gs_arena_copy(&command->arena, region, (size_t)length), (size_t)length);
+        command->request.retire.is_stopped = true;
         world->retiring = true;
         sim_items_retired(world);
         world->retirement = command;

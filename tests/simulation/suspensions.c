@@ -106,6 +106,7 @@ static int order_suspension(struct sim_world *world, uint32_t node, uint32_t tar
     (void)snprintf(region, sizeof region, "region-%u", target);
     command->request.suspend.region = sim_copy_text(&command->arena, region);
     command->request.suspend.is_forced = is_forced;
+    command->request.suspend.is_stopped = true; /* even if it is false, which must cost only the listed writes */
     command->owner = (void *)&world->asked;
     sim_node_step(world, &world->nodes[node], &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = command});
     const int error = command->error;

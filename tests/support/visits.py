@@ -260,7 +260,8 @@ class Visits(unittest.TestCase):
         unconfirmed = Visit(self, self.ap, "waits")
         self.cluster.wait_converged()
         self.network.isolate(self.ap.region)
-        wait_for_progress("the suspension", lambda: self.eu.call("POST", "/peers/ap-south/suspend").status == 200, 60)
+        wait_for_progress("the suspension",
+                          lambda: self.eu.call("POST", "/peers/ap-south/suspend?stopped=true").status == 200, 60)
         wait_suspended(self.ap, self.eu, self.us)
         new = {name: Visit(self, self.us, name) for name in stale}
         self.assertEqual({visit.take_over() for visit in new.values()}, {"ok"})

@@ -325,6 +325,7 @@ static void retire_author_0(struct core_fixture *fixture) {
     struct gs_command *command = gs_command_new(GS_COMMAND_RETIRE);
     command->owner = &answered;
     command->request.retire.region = gs_slice_make("region-0", 8);
+    command->request.retire.is_stopped = true;
     core_ask(fixture, command);
     core_settle(fixture);
     assert_int_equal(answered, 1);

@@ -446,6 +446,7 @@ static bool holds_after_votes(struct cluster *cluster, bool is_voter_replaced) {
     int answered = 0;
     pass(cluster, TICK_MS);
     command->request.suspend.region = gs_slice_make(region, strlen(region));
+    command->request.suspend.is_stopped = true;
     command->owner = &answered;
     core_ask(fixture, command);
     assert_int_equal(answered, 1);

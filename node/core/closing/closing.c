@@ -400,6 +400,12 @@ static int add_retired(struct gs_core *core, const gs_origin *by, const struct g
     }
     closings->retired[closings->retired_count++] =
         (struct gs_retired){.key = decision->key, .heir = decision->heir, .by = *by, .seq = event->seq};
+    /* A running region accepts writes until it has the retirement, so its earlier silence must not count as an end. */
+    for (uint32_t i = 0; gs_peer_lease_responds(core, &decision->key) && i < core->origins.count; i++) {
+        if (memcmp(&core->origins.list[i]->key, &decision->key, sizeof decision->key) == 0) {
+            core->origins.list[i]->moved_mono_ms = core->mono_ms;
+        }
+    }
     return 0;
 }
 

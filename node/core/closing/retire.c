@@ -3,10 +3,15 @@
  * way back: a region that returns does so with a new key. */
 #include "node/core/closing/retire.h"
 #include "node/core/closing/closing.h"
+#include "node/core/closing/lease.h"
 #include "node/core/closing/private.h"
+#include "node/core/closing/suspension.h"
+#include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/log/group.h"
+#include "node/core/origins/registry.h"
 #include "node/core/peers/joining.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
 #include "node/core/write/write.h"
@@ -68,6 +73,28 @@ static bool needs_heir(const struct gs_core *core, const struct gs_trust_entry *
            (!entry->revoked || (!is_over && gs_joining_has_written(core, &entry->key)));
 }
 
+const char *gs_retire_find_risk(const struct gs_core *core, const struct gs_trust_entry *member) {
+    const struct gs_peer_state *peer = gs_relay_peer(core, &member->key);
+    if (gs_drain_of_region(core, member->region) != NULL) {
+        return NULL;
+    }
+    if (!gs_peer_lease_responds(core, &member->key) || !(peer->heard || peer->is_relayed)) {
+        return "is neither connected nor drained, so it may still be writing";
+    }
+    if (gs_suspension_holds(core, &member->key)) {
+        return "has not merged its writes from before its suspension yet";
+    }
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *of = core->origins.list[i];
+        if (memcmp(&of->key, &member->key, sizeof of->key) == 0 && of->closed == 0 &&
+            (of->forked ||
+             gs_vector_seq(&peer->told, &of->origin) > gs_vector_seq(&core->origins.applied, &of->origin))) {
+            return "has writes that this region has not applied yet";
+        }
+    }
+    return NULL;
+}
+
 static int refuse(struct gs_command *command, int code, const char *field, struct gs_slice region, const char *why) {
     int length = region.length < 64 ? (int)region.length : 64;
     const char *name = (const char *)region.bytes;
@@ -80,10 +107,14 @@ static int check(const struct gs_core *core, struct gs_command *command, const s
     const struct gs_trust_entry *own = gs_trust_find_key(core->config.trust, &core->config.keys.public_key);
     bool known = false;
     bool is_open = false;
+    const struct gs_trust_entry *leaving = find_live(core, region); /* or else a revoked key that is not retired */
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *entry = &core->config.trust->entries[i];
         known = known || is_named(entry, region);
-        is_open = is_open || (is_named(entry, region) && needs_heir(core, entry, region));
+        if (is_named(entry, region) && needs_heir(core, entry, region)) {
+            is_open = true;
+            leaving = leaving != NULL || gs_closing_is_retired(core, &entry->key) ? leaving : entry;
+        }
     }
     if (own == NULL || is_named(own, region)) {
         return refuse(command, GS_EINVAL, "region", region, "is this region: send the request to another region");
@@ -99,7 +130,14 @@ static int check(const struct gs_core *core, struct gs_command *command, const s
         return refuse(command, GS_EINVAL, "/rightsTo", heir,
                       "must be a different region that is trusted and not retired");
     }
-    return 0;
+    /* A fence is not enough: the region's disk can have unreplicated writes, and it accepts those that need no home. */
+    const char *risk =
+        leaving == NULL || command->request.retire.is_stopped ? NULL : gs_retire_find_risk(core, leaving);
+    return risk == NULL ? 0
+                        : gs_problem_set(&command->result.retire.problem, GS_ENOTLINKED, NULL,
+                                         "%s %s: let it replicate, or stop it and repeat with --stopped "
+                                         "(stopped=true), which discards its unreplicated writes",
+                                         leaving->region, risk);
 }
 
 /* Sets /heir, and /reason if there is one, of gs.member/KEY. */

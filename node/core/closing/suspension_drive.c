@@ -4,6 +4,7 @@
 #include "node/core/closing/failure.h"
 #include "node/core/closing/lease.h"
 #include "node/core/closing/private.h"
+#include "node/core/closing/retire.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
@@ -437,10 +438,17 @@ static int suspend(struct gs_core *core, struct gs_command *command, struct gs_r
     }
     if (may_propose(core, &target->key) && check(core, &target->key, &command->problem) == 0 &&
         (gs_suspension_describe(core, &target->key).stage == GS_SUSPENSION_NONE || is_stalled(core, &target->key))) {
+        const bool is_fenced = request->is_stopped || gs_peer_lease_declared_ms(core, &target->key) > 0;
+        const char *risk = is_fenced ? NULL : gs_retire_find_risk(core, target);
         if (request->has_begun) {
             gs_problem_set(&command->problem, GS_ESUSPEND, NULL,
                            "the suspension of %s was aborted, because the links between the regions have changed",
                            target->region);
+        } else if (risk != NULL) {
+            gs_problem_set(
+                &command->problem, GS_ESUSPEND, NULL,
+                "%s %s, and no GS_SUSPEND_AFTER fences it: stop it, and repeat with --stopped (stopped=true)",
+                target->region, risk);
         } else {
             error = propose(core, &target->key, request->actor);
         }

@@ -14,6 +14,7 @@ struct gs_suspend_request {
     struct gs_slice actor; /* the subject of the operator's token */
     bool has_begun;        /* the caller is repeating a command that returned a stage, so nothing is proposed again */
     bool is_forced;        /* the operator asserts that no other region is suspended (closing/earlier_votes.h) */
+    bool is_stopped;       /* the operator states that the region is stopped, so that it needs no fence */
     bool lifts_fence;      /* instead, this region continues without a lease until a peer grants one */
 };
 

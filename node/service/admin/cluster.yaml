@@ -121,11 +121,15 @@
     x-scope: admin
     x-aggregates: unrestricted
     summary: Retire a region permanently
-    description: >-
+    description: |
       The retirement is replicated as an event in the log. Each region that applies the event stops counting the retired
       region as a cluster member. All regions end the retired region's history at the same event and accept none of its
       later writes. Its rights of bounded counters pass to `rightsTo`, or by default to the region that receives this
       request. A retirement cannot be undone: the region can rejoin only with a new key.
+
+      Without `stopped`, the request fails with `not_linked` unless all writes of the region will arrive: it is drained,
+      or it is connected and this node has applied the events that it reports.
+    parameters: [{$ref: "#/components/parameters/Stopped"}]
     requestBody:
       required: false
       content:
@@ -136,7 +140,7 @@
       "200":
         description: The region is retired.
         content: {application/json: {schema: {$ref: "#/components/schemas/Retired"}}}
-    x-problems: [not_found, region_retired, starting, store_outcome_unknown]
+    x-problems: [not_found, not_linked, region_retired, starting, store_outcome_unknown]
 /peers/{region}/suspend:
   parameters: [{$ref: "#/components/parameters/PeerRegion"}]
   post:
@@ -153,10 +157,12 @@
       The cluster must have three or more regions, and only the named one may have failed: no member reaches it, or it
       cannot write. The request waits 3.5 seconds before it reports the region as reachable, because the region may have
       just failed. If the region has set `GS_SUSPEND_AFTER`, the suspension waits until that period has passed.
+      Otherwise nothing fences an unreachable region, so the request needs `stopped` unless the region is drained.
 
       The request is idempotent. After 20 seconds it fails with `not_yet_stored`; the proposal then stands, and
       repeating the request continues the wait.
     parameters:
+      - $ref: "#/components/parameters/Stopped"
       - name: force
         in: query
         description: >-

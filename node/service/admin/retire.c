@@ -3,6 +3,7 @@
 #include "node/service/access/audit.h"
 #include "node/service/handlers.h"
 #include "node/service/request/members.h"
+#include "node/service/request/query.h"
 #include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
@@ -71,6 +72,7 @@ int gs_handle_retire_peer(struct gs_request *request, struct gs_response *respon
     }
     command->request.retire.region = request->target.segments[1];
     command->request.retire.actor = request->principal->subject;
+    command->request.retire.is_stopped = gs_query_is(request, "stopped", "true");
     int error = read_body(request, command, fault);
     return error != 0 ? error : gs_await_success(request, command, answer);
 }

@@ -72,7 +72,8 @@ static int submit(struct gs_request *request, struct gs_response *response, stru
         (struct gs_suspend_request){.region = request->target.segments[1],
                                     .actor = request->principal->subject,
                                     .has_begun = suspending->has_begun,
-                                    .is_forced = gs_query_is(request, "force", "true")};
+                                    .is_forced = gs_query_is(request, "force", "true"),
+                                    .is_stopped = gs_query_is(request, "stopped", "true")};
     return gs_await_command(request, suspending->command, examine);
 }
 

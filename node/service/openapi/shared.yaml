@@ -217,12 +217,20 @@ parameters:
       In a new cluster, a write that may grant an amount also waits up to 5 s for the regions to agree on the membership.
       This header can extend that wait, and `Wait: 0` disables it.
     schema: {type: integer, minimum: 0, maximum: 999999999, default: 1000}
+  Stopped:
+    name: stopped
+    in: query
+    description: >-
+      With `true`, you state that the region is stopped, and accept that its unreplicated writes can be lost. If it is
+      only cut off, it keeps acknowledging writes that are lost too.
+    schema: {type: string, enum: ["true", "false"]}
   StoredIn:
     name: Stored-In
     in: header
     description: |
       The number of regions, including this one, that must have the write on disk before the node responds. If that
-      number is not reached within `Wait`, the response is 504 `not_yet_stored`, and the outcome is uncertain.
+      number is not reached within `Wait`, the response is 504 `not_yet_stored`, and the outcome is uncertain. A cluster
+      with fewer regions uses their number.
 
       The node trusts each region's latest acknowledgment. A region that has lost its disk is therefore still counted
       until it reconnects or is reported to have a new disk. While a region replaces its log with a snapshot, that

@@ -131,7 +131,7 @@ class SingleRegion(unittest.TestCase):
         self.trust.write_text(self.trust.read_text() + self.node.trust_line + "\n")
         self.node.extra.update(zip(IDENTITY, ("first", self.node.key_file, str(self.trust))))
         self.node.start()
-        self.command("retire", "main", "--url", f"http://127.0.0.1:{self.node.http_port}",
+        self.command("retire", "main", "--stopped", "--url", f"http://127.0.0.1:{self.node.http_port}",
                      "--token-file", self.cluster.token_file)
         self.node.stop()
         self.earn(200)

@@ -9,6 +9,7 @@ import os
 import shutil
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 import unittest
@@ -126,6 +127,39 @@ class FromPrevious(unittest.TestCase):
                     self.assertEqual(new.wait(60), 1)
                     standbys.write(standbys.wait_active(old), "two")
         self.assertEqual(standbys.wait_active(new).state("a/b"), {"n": 2})
+
+    def test_no_release_suspends_or_retires_for_the_other_without_a_statement(self):
+        cluster = self.enterContext(Cluster(self.previous, node_type=UpgradableNode))
+        old, new, lost = cluster
+        new.upgrade()
+        cluster.wait_linked()
+        report = new.call("GET", "/doctor").json
+        self.assertNotIn("GS_FENCE_AFTER", str(report["findings"]))
+        lost.kill()
+        wait_for("the outage", lambda: all(node.peer(lost.region)["reach"] == "none" for node in (old, new)))
+
+        def order(program, node, *words):
+            return subprocess.run([program, *words, "--url", f"http://127.0.0.1:{node.http_port}", "--token-file",
+                                   cluster.token_file], capture_output=True, text=True, timeout=120)
+        for verb in ("suspend", "retire"):
+            for program, node in ((PROGRAM, old), (self.previous, new)):
+                done = order(program, node, verb, lost.region)
+                self.assertEqual(done.returncode, 1, done)
+                self.assertIn("stopped", done.stderr)
+        for verb in ("suspend", "retire"):
+            self.assertEqual(order(PROGRAM, new, verb, lost.region, "--stopped").returncode, 0)
+
+    def test_setup_accepts_the_files_of_the_release(self):
+        for count in (1, 2, 3):
+            folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+            (folder / "list").write_text("".join(f"{name} {name}.example sqlite:/gs.db\n" for name in REGIONS[:count]))
+            files = []
+            for program in (self.previous, PROGRAM):
+                said = subprocess.check_output([program, "setup", "list", "--cluster", "game"], cwd=folder, text=True)
+                files.append({path: path.read_bytes() for path in folder.rglob("*") if path.is_file()})
+            self.assertEqual(files[0], files[1])
+            self.assertNotIn("differs", said)
+            self.assertEqual(("GS_RETENTION is" in said, "GS_SUSPEND_AFTER is" in said), (True, count == 3))
 
     def compare(self, cluster):
         cluster.wait_converged()

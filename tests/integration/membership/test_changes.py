@@ -68,7 +68,7 @@ class Changes(unittest.TestCase):
         node.start()
 
     def retire(self, region: str, heir: Node) -> None:
-        self.assertEqual(heir.call("POST", f"/peers/{region}/retire", {}).status, 200)
+        self.assertEqual(heir.call("POST", f"/peers/{region}/retire?stopped=true", {}).status, 200)
 
     def wait_closed(self, node: Node, count: int = 1) -> None:
         wait_for("the closing", lambda: len(node.status()["closed"]) >= count)
@@ -248,7 +248,7 @@ class Changes(unittest.TestCase):
         self.cluster.wait_converged()
         self.ap.kill()
         self.us.kill()
-        self.assertEqual(self.eu.call("POST", f"/peers/{AP}/retire", {"rightsTo": US}).status, 200)
+        self.assertEqual(self.eu.call("POST", f"/peers/{AP}/retire?stopped=true", {"rightsTo": US}).status, 200)
         self.retire(US, self.eu)
         wait_for("the last region has the homes", lambda: self.eu.patch("hero/cy0", increment("/level")).status == 200)
 

@@ -224,7 +224,8 @@ class Closing(unittest.TestCase):
     def test_a_region_that_was_away_hears_of_its_retirement(self):
         self.make_stock(AP, 10)
         self.cluster[AP].stop()
-        command = [PROGRAM, "retire", AP, "--url", f"http://127.0.0.1:{self.cluster[EU].http_port}", "--json"]
+        command = [PROGRAM, "retire", AP, "--stopped", "--json",
+                   "--url", f"http://127.0.0.1:{self.cluster[EU].http_port}"]
         path = os.path.join(self.cluster.directory, "token")
         with open(path, "w") as file:
             file.write(token())

@@ -42,7 +42,8 @@ class Heir(unittest.TestCase):
         for id in ids:
             succeed(self.add(self.lost, id))
         self.assertEqual((self.failover(self.heir), self.add(self.heir, ids[0]).status), (None, 421))
-        wait_for(decision, lambda: self.heir.call("POST", f"/peers/{self.lost.region}/{decision}", {}).status < 300, 60)
+        path = f"/peers/{self.lost.region}/{decision}?stopped=true"
+        wait_for(decision, lambda: self.heir.call("POST", path, {}).status < 300, 60)
         wait_for("the heir", lambda: (self.failover(self.heir), self.failover(self.third)) == ("heir", "pending"), 60)
         self.assertEqual(self.add(self.third, ids[0]).json["code"], "wrong_region")
         self.assertEqual(succeed(self.add(self.heir, "copied")).headers["idempotency-replayed"], "true")
@@ -123,7 +124,7 @@ class Heir(unittest.TestCase):
         self.cluster.network.delay_all(0.3)  # the proposals cross
         with ThreadPoolExecutor(2) as pool:
             list(pool.map(lambda node: wait_for("the suspension", lambda: node.call(
-                "POST", f"/peers/{self.lost.region}/suspend", {}).status == 200, 60), survivors))
+                "POST", f"/peers/{self.lost.region}/suspend?stopped=true", {}).status == 200, 60), survivors))
         heirs = [node.region for node in survivors if self.failover(node) == "heir"]
         self.assertEqual([[node.status()["suspension"]["heir"]] for node in survivors], [heirs, heirs])
 

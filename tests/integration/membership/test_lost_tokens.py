@@ -56,7 +56,7 @@ class LostTokens(unittest.TestCase):
         origin = bytes.fromhex(us.status()["origin"])
         us.kill()
         self.assertEqual(read(eu, token).json["code"], "not_caught_up")
-        self.assertEqual(eu.call("POST", f"/peers/{US}/retire", {}).status, 200)
+        self.assertEqual(eu.call("POST", f"/peers/{US}/retire?stopped=true", {}).status, 200)
 
         problem = wait_for_code(LOST, eu, token)
         self.assertEqual((problem["status"], problem["field"]), (409, "Causal-Token"))
@@ -128,7 +128,8 @@ class LostTokens(unittest.TestCase):
         cluster = self.start(EU, US, AP)
         eu, us, ap = cluster
         cluster.network.isolate(US)
-        wait_for("the suspension", lambda: eu.call("POST", f"/peers/{US}/suspend").status == 200, 120, every=0.2)
+        wait_for("the suspension", lambda: eu.call("POST", f"/peers/{US}/suspend?stopped=true").status == 200, 120,
+                 every=0.2)
         known = heads_of(eu.call("GET", ADA).headers["causal-token"])
         token = token_of({**known, UNKNOWN_ORIGIN: 1})
         rest = heads_of(wait_for_code(LOST, eu, token, 1000)["causalToken"])

@@ -63,7 +63,8 @@ class LostWrites(unittest.TestCase):
         self.batch = {"events": [event("hero/ada", increment("/gems", by)) for by in (1, 10)]}
         succeed(self.ap.call("POST", "/events", self.batch, {"Idempotency-Key": "batch"}))
         succeed(self.ap.call("POST", "/events", event("hero/dan", assign("/mail", "MARK-dan"))))
-        wait_for_progress("the suspension", lambda: self.eu.call("POST", "/peers/ap-south/suspend").status == 200, 60)
+        wait_for_progress("the suspension",
+                          lambda: self.eu.call("POST", "/peers/ap-south/suspend?stopped=true").status == 200, 60)
         self.us.stop()
         network.heal()
         wait_for(lambda: f"the return: {marks(self.ap)}", lambda: marks(self.eu), 60)

@@ -99,7 +99,8 @@ class Suspension(unittest.TestCase):
         self.network.isolate(self.ap.region)
 
     def suspend(self) -> None:
-        wait_for_progress("the suspension", lambda: self.eu.call("POST", "/peers/ap-south/suspend").status == 200, 60)
+        wait_for_progress("the suspension",
+                          lambda: self.eu.call("POST", "/peers/ap-south/suspend?stopped=true").status == 200, 60)
 
     def bring_back(self, count: int) -> None:
         self.network.heal()

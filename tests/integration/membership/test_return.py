@@ -147,7 +147,7 @@ class ReturnCase(unittest.TestCase):
         responses: list[Any] = []
 
         def is_suspended() -> bool:
-            responses[:] = [self.eu.call("POST", "/peers/ap-south/suspend")]
+            responses[:] = [self.eu.call("POST", "/peers/ap-south/suspend?stopped=true")]
             return bool(responses[0].status == 200)
         wait_for_progress(lambda: f"the suspension: {responses}", is_suspended, 60)
 

@@ -70,7 +70,7 @@ class Case(unittest.TestCase):
         return str(done.stdout + done.stderr)
 
     def assert_refused(self, node: Node, reason: str) -> None:
-        answer = node.call("POST", f"/peers/{AP}/suspend")
+        answer = node.call("POST", f"/peers/{AP}/suspend?stopped=true")
         self.assertEqual((answer.status, answer.json.get("code")), (409, "suspension_refused"), answer)
         self.assertRegex(answer.json["detail"], reason)
         wait_for("no proposal stands", lambda: node.status()["suspension"] is None)
@@ -88,7 +88,7 @@ class NewIncarnation(Case):
         wait_for(lambda: f"health names the remedy: {conditions(self.us)}",
                  lambda: f"suspend {AP} --force" in conditions(self.us).get("home_unreachable", {}).get("remedy", ""))
         self.assert_refused(self.us, "may have voted to suspend another region.*--force$")
-        self.assertIn(f"{AP} is suspended", self.command(self.us, "suspend", AP, "--force"))
+        self.assertIn(f"{AP} is suspended", self.command(self.us, "suspend", AP, "--force", "--stopped"))
         self.assertEqual(write(self.eu, "hero/ada", increment("/level")), {"level": 2})
 
 
@@ -160,7 +160,8 @@ class ByHand(Case):
         wait_for("the advice", lambda: f"globalstate suspend {AP}" in condition(eu, "home_unreachable")["remedy"])
         self.assertEqual(eu.patch("hero/ada", increment("/level")).json["code"], "home_unreachable")
 
-        self.assertIn(f"{AP} is suspended until it returns: {EU} takes over", self.command(eu, "suspend", AP))
+        self.assertIn(f"{AP} is suspended until it returns: {EU} takes over",
+                      self.command(eu, "suspend", AP, "--stopped"))
         self.assertEqual(eu.write("hero/ada", increment("/level")).json["state"], {"level": 2})
         suspension = eu.call("POST", f"/peers/{AP}/suspend", {}).json
         self.assertEqual([suspension[name] for name in ("region", "state", "heir")], [AP, "suspended", EU])
@@ -215,8 +216,8 @@ class ByHand(Case):
         write(self.eu, "hero/ada", increment("/level"))
         self.cluster.wait_converged()
         self.network.isolate(AP)
-        self.command(self.eu, "suspend", AP)
-        self.command(self.ap, "retire", EU)
+        self.command(self.eu, "suspend", AP, "--stopped")
+        self.command(self.ap, "retire", EU, "--stopped")
         self.network.heal()
         wait_for("the return", lambda: all(
             node.status()["suspension"] is None and node.metric("gs_suspensions") == 1 for node in self.cluster), 60)
@@ -286,7 +287,8 @@ class Fence(Case):
         self.assertLess(ap.call_linked("PUT", "/actions/look", {"source": LOOK}, PATIENT).status, 300)
         self.network.cut_all()
         self.assertIn("globalstate unfence", condition(ap, "fenced")["remedy"])
-        wait_for("the fence", lambda: ap.status()["fenced"])
+        wait_for("the end of the lease", lambda: "confirmed its log" in condition(ap, "fenced")["detail"])
+        self.assertTrue(ap.status()["fenced"])
         for answer in (ap.patch("hero/ada", increment("/n")), ap.call("GET", "/state/hero/ada?newest=true")):
             self.assertEqual((answer.status, answer.json["code"]), (503, "draining"))
             self.assertIn("fenced", answer.json["detail"])
@@ -321,7 +323,7 @@ class Fence(Case):
         condition(ap, "fenced")
 
     def test_a_cut_off_region_stops_before_its_lease_expires(self) -> None:
-        self.begin(GS_SUSPEND_AFTER="3600000", GS_FENCE_AFTER="2000")
+        self.begin(GS_SUSPEND_AFTER="3600000")
         ap = self.ap
         self.assertLess(ap.call_linked("PUT", "/actions/gift", {"source": ACTIONS["gift"]}, PATIENT).status, 300)
         write(ap, "purse/ada", op("create", "/gold", type="bounded_counter", initial=10))
@@ -365,6 +367,7 @@ class FailedStore(Case):
         self.assertIn(f"{AP} is suspended", self.command(eu, "suspend", AP))
         self.assertEqual(write(eu, "hero/ada", assign("/level", 3)), {"level": 3})
         wait_for("the wait", lambda: "could not write" in condition(ap, "suspended")["detail"])
+        self.assertIn("--stopped", self.command(eu, "retire", AP, status=1))
 
         repaired = time.monotonic()
         blocker.close()

@@ -373,7 +373,8 @@ class Regions(unittest.TestCase):
         home.extra = {}
         restart_into_crash(home)
         wait_for_progress("the outage", lambda: all(node.peer(EU)["reach"] != "direct" for node in (heir, cluster[AP])))
-        cluster.run("suspend", EU, "--url", f"http://127.0.0.1:{heir.http_port}", "--token-file", cluster.token_file)
+        cluster.run("suspend", EU, "--stopped", "--url", f"http://127.0.0.1:{heir.http_port}",
+                    "--token-file", cluster.token_file)
         await_crash(heir)
         restart_into_crash(heir)
         heir.start()

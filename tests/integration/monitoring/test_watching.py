@@ -48,7 +48,8 @@ class Watching(unittest.TestCase):
             wait_for(lambda: f"{wanted}: {alerts()}", lambda: wanted <= alerts(), 60)
             self.write(cluster)
             self.check_dashboard(prometheus)
-            wait_for("the suspension", lambda: cluster[EU].call("POST", f"/peers/{AP}/suspend").status == 200, 60)
+            wait_for("the suspension",
+                     lambda: cluster[EU].call("POST", f"/peers/{AP}/suspend?stopped=true").status == 200, 60)
             wait_for(lambda: f"its alert: {alerts()}", lambda: ("GlobalStateSuspended", US, AP) in alerts(), 60)
             self.check_rules(prometheus)
             cluster[AP].start()

@@ -204,7 +204,8 @@ class Grants(unittest.TestCase):
 
         self.spends("gil", 60)
         self.cluster[c].kill()
-        self.assertEqual(self.cluster[a].call("POST", f"/peers/{c}/retire", {"reason": "test"}).status, 200)
+        answer = self.cluster[a].call("POST", f"/peers/{c}/retire?stopped=true", {"reason": "test"})
+        self.assertEqual(answer.status, 200)
         for number in range(6):
             self.spends(f"hal{number}", 60)
 

@@ -211,7 +211,7 @@ class Together(Homes):
         move = self.cluster[EU].call("POST", "/state/sword/a/home", {"region": AP})
         self.assertEqual((move.status, self.home(EU, "a")), (503, EU), move)  # it would not have come back
         self.assertEqual(move.json["home"]["region"], AP)
-        answer = self.cluster[US].call("POST", f"/peers/{AP}/retire", {"reason": "the data centre is gone"})
+        answer = self.cluster[US].call("POST", f"/peers/{AP}/retire?stopped=true", {"reason": "the site is gone"})
         self.assertEqual(answer.status, 200, answer)
         wait_for("its homes pass on", lambda: self.cluster[EU].call(
             "PATCH", "/state/sword/b", {"ops": [{"op": "increment", "path": "/uses", "by": 1}]}).status == 200)
@@ -291,7 +291,7 @@ class Apart(Homes):
         self.cluster.network.isolate(AP)
         self.assertEqual(self.cluster[EU].call(*sale).headers.get("idempotency-replayed"), "true")  # needs no home
         self.assertEqual(self.cluster[AP].call("PATCH", "/state/sword/a", take("ada")).status, 200)
-        self.cluster[US].call("POST", f"/peers/{AP}/retire", {"reason": "flooded"})
+        self.cluster[US].call("POST", f"/peers/{AP}/retire?stopped=true", {"reason": "flooded"})
         wait_for("its homes pass on", lambda: self.cluster[US].call(
             "PATCH", "/state/sword/a", take("bob")).status == 200)
         self.assertIn("POST /peers/{}/retire (flooded)", self.audited(US))

@@ -108,7 +108,7 @@ class Converged(unittest.TestCase):
             self.assertEqual(cluster[AP].call("PATCH", "/state/a/b", WRITE).status, 200)
             cluster.wait_converged()
             cluster[AP].stop()
-            done = self.ask(cluster, "retire", AP, regions=[EU])
+            done = self.ask(cluster, "retire", AP, "--stopped", regions=[EU])
             self.assertEqual(done.returncode, 0, done)
             wait_for("both know", lambda: all(cluster[r].peer(AP)["retired"] for r in (EU, US)))
             self.yes(self.ask(cluster, "sync", "--watch", regions=[EU]))

@@ -248,7 +248,7 @@ class Schemas(unittest.TestCase):
             assert_replicated("offer/sword", {"buyer": "bob"}, cluster[US], cluster[AP])
             cluster[AP].kill()
             cluster[EU].start()
-            self.assertEqual(cluster[EU].call("POST", f"/peers/{AP}/retire", {"rightsTo": EU}).status, 200)
+            self.assertEqual(cluster[EU].call("POST", f"/peers/{AP}/retire?stopped=true", {"rightsTo": EU}).status, 200)
             for node in (cluster[EU], cluster[US]):
                 items = wait_for("a verdict", lambda node=node: node.call("GET", "/violations").json["items"])
                 self.assertEqual([(item["eventId"], item["region"], item["done"]) for item in items],

@@ -278,8 +278,8 @@ class Cut(Case):
         network.isolate(node.region)
         write_hero(node, LOST)
         self.warm()
-        wait_for_progress("the suspension", lambda: other.call("POST", f"/peers/{node.region}/suspend").status == 200,
-                          60)
+        wait_for_progress("the suspension",
+                          lambda: other.call("POST", f"/peers/{node.region}/suspend?stopped=true").status == 200, 60)
         network.heal()
         with contextlib.suppress(Closed):  # a fenced region may close its streams first
             receive_until(self.socket, ['"reset"'])

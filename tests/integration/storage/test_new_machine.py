@@ -114,7 +114,7 @@ class NewMachine(unittest.TestCase):
         heir.start()
         other.start()
         wait_for_progress("the suspension",
-                          lambda: heir.call("POST", f"/peers/{node.region}/suspend").status == 200, 60)
+                          lambda: heir.call("POST", f"/peers/{node.region}/suspend?stopped=true").status == 200, 60)
         wait_for_progress("its replication", lambda: (other.status()["suspension"] or {}).get("state") == "suspended")
         heir.stop()
         node.start(wait=False)

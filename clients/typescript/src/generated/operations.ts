@@ -126,10 +126,11 @@ export interface Operations {
     /** List the peer regions: `GET /peers`. */
     getPeers: { arguments: { prefer?: string | undefined }; result: Api.Peers };
     /** Retire a region permanently: `POST /peers/{region}/retire`. */
-    retirePeer: { arguments: { region: string; prefer?: string | undefined; body?: Api.Retire }; result: Api.Retired };
+    retirePeer: { arguments: { region: string; stopped?: "true" | "false" | undefined; prefer?: string | undefined;
+        body?: Api.Retire }; result: Api.Retired };
     /** Suspend a failed region until it returns: `POST /peers/{region}/suspend`. */
-    suspendPeer: { arguments: { region: string; force?: "true" | "false" | undefined; prefer?: string | undefined };
-        result: Api.Suspension };
+    suspendPeer: { arguments: { region: string; stopped?: "true" | "false" | undefined; force?: "true" | "false"
+        | undefined; prefer?: string | undefined }; result: Api.Suspension };
     /** Get a public aggregate: `GET /public/{type}/{id}`. */
     getPublic: { arguments: { type: Api.Name; id: Api.Name; ifNoneMatch?: string | undefined; fields?: string | string[]
         | undefined; prefer?: string | undefined }; result: Api.PublicState | undefined };
@@ -367,8 +368,8 @@ export const ROUTES = {
     getOpenApi: ["GET", "/openapi.json", [], ["If-None-Match", "Prefer"], false],
     getServerOpenApi: ["GET", "/openapi/game-servers.json", [], ["If-None-Match", "Prefer"], false],
     getPeers: ["GET", "/peers", [], ["Prefer"], false],
-    retirePeer: ["POST", "/peers/{region}/retire", [], ["Prefer"], true],
-    suspendPeer: ["POST", "/peers/{region}/suspend", ["force"], ["Prefer"], false],
+    retirePeer: ["POST", "/peers/{region}/retire", ["stopped"], ["Prefer"], true],
+    suspendPeer: ["POST", "/peers/{region}/suspend", ["stopped", "force"], ["Prefer"], false],
     getPublic: ["GET", "/public/{type}/{id}", ["fields"], ["If-None-Match", "Prefer"], false],
     getPublicEntries: ["GET", "/public/{type}/{id}/entries", ["path", "from", "limit", "top", "around", "n", "members",
         "separator", "minScore", "maxScore", "last", "order", "cursor", "since"], ["If-None-Match", "Prefer"], false],

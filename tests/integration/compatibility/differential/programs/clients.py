@@ -4,6 +4,7 @@ from support.cluster import REGIONS, Cluster
 from support.forwarder import Network
 from support.http_client import token
 from support.players import player, succeed
+from support.releases import VERSION
 from support.waits import wait_for
 
 OPPONENTS, PLAYERS, DRAWS_MAX = 8, 12, 250  # A player misses the free opponent with a probability of (7/8)^250.
@@ -45,7 +46,8 @@ def lose_write(cluster):
     causal_token = lost.write("hero/ada", increment("/gold")).headers["causal-token"]
     origin = lost.status()["origin"]
     lost.kill()
-    succeed(heir.call("POST", f"/peers/{lost.region}/retire", {}))
+    statement = "?stopped=true" if heir.call("GET", "/health").json["version"] == VERSION else ""
+    succeed(heir.call("POST", f"/peers/{lost.region}/retire{statement}", {}))
     wait_for("the end of the lost log", lambda: "closed" in heir.state("gs.origin/" + origin))
     wait_for("the loss is reported", lambda: "causalToken" in read(heir, "operator", causal_token))
     return causal_token
