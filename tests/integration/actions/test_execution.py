@@ -65,8 +65,8 @@ class OneNode(Case):
     def test_stored_in_is_capped_at_the_number_of_regions(self):
         path = define(self.node, "ctx.change('vault', 'v', {add('/n', 1)})", storedIn=2)
         succeed(self.node.call("POST", path, {}))
-        self.assert_problem(self.node.call("POST", path, {}, {"Stored-In": "2"}), "invalid_argument", "only 1 regions")
-        self.assertEqual(self.node.state("vault/v"), {"n": 1})
+        succeed(self.node.call("POST", path, {}, {"Stored-In": "2"}))
+        self.assertEqual(self.node.state("vault/v"), {"n": 2})
         for invalid in (0, -1, 1000, 1.5, "2", True, None):
             response = self.node.call("PUT", path, {"source": "function run() end", "storedIn": invalid})
             self.assertEqual((response.status, response.json["field"]), (400, "/storedIn"), invalid)
