@@ -20,7 +20,7 @@ from support.forwarder import Network
 from support.http_client import token
 from support.players import player, player_id, put_schema, receive_until, succeed
 from support.postgres import Postgres
-from support.releases import BY_VERSION, PREVIOUS, Release
+from support.releases import BY_VERSION, PREVIOUS, VERSION, Release
 from support.waits import wait_for, wait_for_progress
 from support.websocket import WebSocket
 
@@ -145,9 +145,10 @@ class ReturnCase(unittest.TestCase):
 
     def suspend(self) -> None:
         responses: list[Any] = []
+        statement = "?stopped=true" if self.eu.call("GET", "/health").json["version"] == VERSION else ""
 
         def is_suspended() -> bool:
-            responses[:] = [self.eu.call("POST", "/peers/ap-south/suspend?stopped=true")]
+            responses[:] = [self.eu.call("POST", "/peers/ap-south/suspend" + statement)]
             return bool(responses[0].status == 200)
         wait_for_progress(lambda: f"the suspension: {responses}", is_suspended, 60)
 
