@@ -41,7 +41,7 @@ static void add_cursor(void *context) {
 
 static int write_page_events(struct gs_feed_follow *follow, struct gs_buffer *out, struct gs_fault *fault) {
     struct cursors cursors = {.follow = follow};
-    bool wanted = gs_request_prefers(follow->feed.request, "cursors");
+    bool wanted = gs_request_preference(follow->feed.request, "cursors").bytes != NULL;
     follow->feed.after_event = wanted ? add_cursor : NULL;
     follow->feed.context = &cursors;
     gs_buffer_byte(&cursors.json, '[');

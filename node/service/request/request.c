@@ -125,19 +125,6 @@ struct gs_slice gs_request_preference(const struct gs_request *request, const ch
     return (struct gs_slice){0};
 }
 
-bool gs_request_prefers(const struct gs_request *request, const char *preference) {
-    for (uint32_t i = 0; i < request->head.header_count; i++) {
-        struct gs_slice rest = gs_text_slice(request->head.headers[i].value);
-        struct gs_slice wish;
-        while (gs_text_is_name(request->head.headers[i].name, "Prefer") && gs_slice_next(&rest, ',', &wish)) {
-            if (gs_slice_is_nocase(wish, preference)) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 int gs_request_parse_body(struct gs_request *request, int depth_max, struct gs_arena *arena, struct gs_slice *ret_value,
                           struct gs_fault *fault) {
     if (request->parsed.value.bytes != NULL && request->parsed.depth_max <= depth_max) {

@@ -147,8 +147,6 @@ int gs_request_header(const struct gs_request *request, const char *name, struct
 /* Returns the value of the first preference of this name in the Prefer headers (RFC 7240), without its quotes and
  * parameters. Its `bytes` are NULL if there is no such preference. */
 struct gs_slice gs_request_preference(const struct gs_request *request, const char *name);
-/* Returns true if a Prefer header lists this preference, which includes any value. */
-bool gs_request_prefers(const struct gs_request *request, const char *preference);
 
 /* Parses the body as one JSON or MessagePack value, at most `depth_max` deep, into the canonical encoding
  * (globalstate/codec.h). The result is allocated in `arena`, unless an earlier result in request->parsed is reused. */

@@ -165,7 +165,7 @@ static int make_delete(struct gs_request *request, struct making *making, struct
 /* Whether the client has asked for less (RFC 7240): Prefer: return=minimal. */
 static bool prefers_minimal(const struct gs_request *request) {
     return gs_request_find_header(request, "Prefer") != NULL &&
-           (gs_request_prefers(request, "return=minimal") || gs_request_prefers(request, "return=\"minimal\""));
+           gs_slice_is_nocase(gs_request_preference(request, "return"), "minimal");
 }
 
 /* The body for a named change: the state document, or only the aggregate's name if it does not exist, and the member

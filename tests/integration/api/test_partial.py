@@ -135,7 +135,7 @@ class Partial(unittest.TestCase):
     def test_minimal(self):
         path = "/state/player/minimal"
         self.assertEqual(self.call("PUT", path, {"n": 1}, MINIMAL, 204).headers["preference-applied"], "return=minimal")
-        for headers in (MINIMAL, {"Prefer": "return=\"minimal\"", "Idempotency-Key": "again"}):
+        for headers in (MINIMAL, {"Prefer": "return = \"minimal\"; x=1", "Idempotency-Key": "again"}):
             for _ in range(2):
                 done = self.patch(path, {"op": "set", "path": "/n", "value": 2}, headers=headers, status=204)
                 self.assertEqual(done.body, b"")
