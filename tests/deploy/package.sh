@@ -211,6 +211,7 @@ fi
 rm /usr/sbin/policy-rc.d
 quick_dpkg -i /package/globalstate_0.0.2_*.deb || fail "a failed restart: $(tail -n 5 /package/log)"
 grep -q 'try-restart globalstate' /package/calls || fail "the upgrade did not restart the unit"
+grep -q 'reload globalstate-proxy' /package/calls || fail "the upgrade did not reload the proxy"
 mv /bin/systemctl.real /bin/systemctl
 rm -r /run/systemd/system
 grep -q '^GS_REGION=eu-west' /etc/globalstate/globalstate.env || fail "the upgrade changed the settings"

@@ -31,8 +31,12 @@ static int read_address(const char *host, struct gs_listed_region *region, struc
 
 static int read_database(const char *url, struct gs_problem *problem) {
     const struct gs_store_engine *engine = gs_store_engine_of(url, NULL);
+    if (url[0] == '"' || url[0] == '\'') {
+        return gs_problem_set(problem, GS_EINVAL, NULL, "remove the quotes around the database URL");
+    }
     if (engine == NULL || (!engine->is_server && gs_store_file(url) == NULL)) {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "the third column must be postgres://… or sqlite:PATH");
+        return gs_problem_set(problem, GS_EINVAL, NULL, "the third column must be postgres://… or sqlite:PATH%s",
+                              strchr(url, ':') == NULL ? "; begin a header line with #" : "");
     }
     if (strchr(url, '\'') != NULL) {
         return gs_problem_set(problem, GS_EINVAL, NULL, "write a quote in the database URL as %%27");
@@ -67,6 +71,9 @@ static int read_line(char *line, struct gs_region_list *list, struct gs_problem 
     }
     const char *host = strtok_r(NULL, blanks, &rest);
     struct gs_listed_region region = {.name = name, .database_url = strtok_r(NULL, blanks, &rest)};
+    if (strchr(name, ',') != NULL || (host != NULL && strchr(host, ',') != NULL)) {
+        return gs_problem_set(problem, GS_EINVAL, NULL, "separate the columns with spaces instead of commas");
+    }
     if (region.database_url == NULL || list->count == GS_SEEDS_MAX + 1) {
         return gs_problem_set(problem, GS_EINVAL, NULL, "a line is REGION HOST DATABASE_URL, for at most %d regions",
                               GS_SEEDS_MAX + 1);

@@ -347,13 +347,15 @@ static int write_proxy_settings(struct setup *setup, const struct gs_listed_regi
     gs_buffer_printf(&text,
                      "# Settings of globalstate-proxy.service. The head of haproxy.cfg describes them all.\n"
                      "GS_PROXY_BIND=%s\n"
+                     "GS_PROXY_BIND_IPV6='[::]%s'\n"
                      "# The certificate chain for %s, followed by its key.\n"
                      "GS_PROXY_CERT=/etc/haproxy/globalstate.pem\n"
                      "GS_PROXY_NODE=%.*s\n"
                      "# Add the address of your Prometheus server, after a space.\n"
                      "GS_PROXY_METRICS_FROM='127.0.0.1'\n"
                      "GS_CORS_ORIGINS='%.*s'\n",
-                     gs_listed_proxy_port(region), region->url, TEXT(gs_settings_find(template, "SERVER_ADDR")),
+                     gs_listed_proxy_port(region), gs_listed_proxy_port(region), region->url,
+                     TEXT(gs_settings_find(template, "SERVER_ADDR")),
                      TEXT(gs_settings_find(template, "GS_CORS_ORIGINS")));
     const int error = write_settings(setup, region->name, "proxy.env", &text);
     gs_buffer_close(&text);
@@ -468,9 +470,12 @@ int gs_cli_setup(int argc, char **argv) {
     const int error = run(&setup, list, choices);
     if (error == 0) {
         print_losses(&setup);
+        const char *quote = strchr(setup.folder, '\'') != NULL                        ? "\""
+                            : strpbrk(setup.folder, " \t\"#$&()*;<>?[\\`{|~") != NULL ? "'"
+                                                                                      : "";
         gs_print("Keep %s secret, because it has the keys and passwords. After the start, check the cluster:\n"
-                 "    globalstate doctor --url %s --token-file %s --probe\n",
-                 setup.folder, setup.list.regions[0].url, path_of(&setup, ".", "admin-token"));
+                 "    globalstate doctor --url %s --token-file %s%s%s --probe\n",
+                 setup.folder, setup.list.regions[0].url, quote, path_of(&setup, ".", "admin-token"), quote);
     }
     gs_buffer_close(&setup.list.text);
     gs_buffer_close(&setup.template);

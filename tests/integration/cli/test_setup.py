@@ -5,6 +5,7 @@ usage: test_setup.py GLOBALSTATE
 import json
 import os
 import pathlib
+import shlex
 import subprocess
 import sys
 import tempfile
@@ -104,7 +105,7 @@ class Setup(unittest.TestCase):
         self.assertFalse((new / "key").exists())
         for name in ("trust", "jwt-secret"):
             self.assertEqual(after[new / name], after[self.out / name])
-        self.assertIn("GS_PROXY_BIND=:8443\n", (new / "proxy.env").read_text())
+        self.assertIn("GS_PROXY_BIND=:8443\nGS_PROXY_BIND_IPV6='[::]:8443'\n", (new / "proxy.env").read_text())
 
         done = self.setup(lines[0].replace("db.example", "other.example"), *lines[1:])
         self.assertIn("its DATABASE_URL differs", done.stdout)
@@ -136,9 +137,17 @@ class Setup(unittest.TestCase):
         self.assertEqual(self.chosen(AP),
                          ["GS_SQL_STATES='*'", "GS_SUSPEND_AFTER='20000'", "GS_RETENTION='combat=30d,*=365d'"])
 
+    def test_the_printed_command_quotes_the_folder(self):
+        self.out = self.root / "my cluster"
+        command = self.setup("eu a.example sqlite:/a.db").stdout.splitlines()[-1]
+        self.assertTrue(os.path.isfile(shlex.split(command)[-2]), command)
+
     def test_a_bad_list_writes_nothing(self):
         good = "eu a.example sqlite:/a.db"
         for line, cause in (("us b.example", "REGION HOST DATABASE_URL"),
+                            ("region host database", "a header line"),
+                            ("us,b.example,sqlite:/b.db", "commas"),
+                            ('us b.example "sqlite:/b.db"', "quotes"),
                             ("../us b.example sqlite:/b.db", "a region's name"),
                             ("us a.example sqlite:/b.db", "repeats that of eu"),
                             ("us b'$(id) sqlite:/b.db", "second column"),

@@ -75,6 +75,17 @@ class Proxied(unittest.TestCase):
         finally:
             connection.close()
 
+    def test_ipv6(self):
+        try:
+            with socket.create_server(("::1", 0), family=socket.AF_INET6) as probe:
+                port = probe.getsockname()[1]
+        except OSError:
+            self.skipTest("this machine has no IPv6")
+        self.start(GS_PROXY_BIND_IPV6=f"[::1]:{port}")
+        with self.tls.wrap_socket(socket.create_connection(("::1", port), 30), server_hostname="127.0.0.1") as client:
+            client.sendall(b"GET /health HTTP/1.1\r\nHost: localhost\r\n\r\n")
+            self.assertIn(b" 200 ", client.recv(100))
+
     def test_streams_and_long_waits(self):
         self.start()
         self.assertEqual(self.call("PUT", "/subscriptions/idle", {"types": ["quiet"]}).status, 201)
