@@ -19,10 +19,9 @@ static bool is_wanted(const struct gs_access_log *log, int status) {
            (log->level == GS_ACCESS_LOG_ERRORS && status >= 500);
 }
 
-/* A proxy probes a standby several times a second, and 503 is the expected response. */
-static bool is_standby_probe(const struct gs_request *request) {
-    return request->service->lease != NULL && request->route != NULL &&
-           strcmp(request->route->path, "/health/ready") == 0;
+/* A proxy probes a node several times a second, and the node logs the cause of a 503 by itself. */
+static bool is_probe(const struct gs_request *request, int status) {
+    return status == 503 && request->route != NULL && strncmp(request->route->path, "/health", strlen("/health")) == 0;
 }
 
 /* A few lines too many when a second ends are no harm. */
@@ -84,7 +83,7 @@ static void write_line(const struct gs_request *request, int status, const char 
 
 void gs_access_log_write(struct gs_access_log *log, const struct gs_request *request, int status, const char *code,
                          uint64_t duration_us) {
-    if (!is_wanted(log, status) || (log->level != GS_ACCESS_LOG_ALL && is_standby_probe(request)) ||
+    if (!is_wanted(log, status) || (log->level != GS_ACCESS_LOG_ALL && is_probe(request, status)) ||
         !has_room(log, status, (int64_t)(gs_mono_ms() / 1000))) {
         return;
     }

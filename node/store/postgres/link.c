@@ -39,7 +39,10 @@ static void set_trouble(struct gs_pg_link *link, const char *text) {
 
 int gs_pg_link_lose(struct gs_pg_link *link, const char *reason) {
     const char *said = link->conn != NULL ? PQerrorMessage(link->conn) : "";
-    set_trouble(link, said[0] != '\0' ? said : reason);
+    char text[4 * GS_PG_TROUBLE_MAX];
+    /* While libpq connects, its message is the beginning of a sentence, which it never ends after our own timeout. */
+    (void)snprintf(text, sizeof text, "%s%s", said, said[0] != '\0' && said[strlen(said) - 1] == '\n' ? "" : reason);
+    set_trouble(link, text);
     link->sqlstate[0] = '\0';
     gs_pg_link_close(link);
     return GS_ESTORE;
