@@ -15,8 +15,9 @@
  * 4. A successor reads the witness and the log after it has raised the epoch, so no predecessor can commit later.
  *
  * By induction over the active processes, the log under a valid witness is complete. The argument assumes that the
- * region does not return to a database that it has left, unless the server has restarted, and that nobody deletes rows
- * of the log by hand. If either happens, the machine's own records or the other regions detect it. */
+ * region does not return to a database that it has left, unless the server has restarted, that nobody deletes rows of
+ * the log by hand, and that the server's virtual machine never returns to a snapshot with its memory, which keeps the
+ * start time. If one of these happens, the machine's own records or the other regions detect it. */
 #ifndef GS_NODE_MODEL_STORE_WITNESS_H
 #define GS_NODE_MODEL_STORE_WITNESS_H
 
