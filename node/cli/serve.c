@@ -76,7 +76,7 @@ struct service {
     struct gs_key_pair keys;
     struct gs_trust trust;
     struct gs_token_keys token_keys; /* until the service has copied them */
-    struct gs_own_key own_key;       /* only for a single region */
+    struct gs_own_key own_key;       /* only a single region uses its flags */
     uv_loop_t loop;
     uv_signal_t signals[3];
     uv_timer_t beat; /* to the service manager */
@@ -115,34 +115,12 @@ static int make_data_dir(const char *path, struct gs_problem *problem) {
 static int read_timeline(struct service *service, const struct gs_note_place *notes, struct gs_problem *problem) {
     const char *told = service->config.timeline;
     int error = gs_timeline_read(notes, service->timeline, problem);
-    if (error != 0 || told[0] == '\0' || strcmp(told, service->timeline) == 0) {
+    error = error != 0 ? error : gs_start_check_timeline(&service->config, service->timeline, problem);
+    if (error != 0 || told[0] == '\0' || service->timeline[0] != '\0') {
         return error;
-    }
-    if (service->timeline[0] != '\0') {
-        return gs_problem_set(
-            problem, GS_EINVAL, "GS_TIMELINE", "GS_TIMELINE is %s, but the data in %s belongs to the timeline %s", told,
-            gs_store_file(service->config.database_url) == NULL ? "the database" : service->config.data_dir,
-            service->timeline);
-    }
-    if (gs_leftovers_has_records(service->config.database_url)) {
-        return gs_problem_set(problem, GS_EINVAL, "GS_TIMELINE",
-                              "GS_TIMELINE applies only to an empty region, and this store has data from before the "
-                              "timeline; use globalstate restore --at");
     }
     snprintf(service->timeline, sizeof service->timeline, "%s", told);
     return gs_timeline_write(notes, told, problem);
-}
-
-/* The copy in the data directory names the links until the store is open. */
-static int read_local_timeline(struct service *service, struct gs_problem *problem) {
-    const struct gs_note_place notes = {.directory = service->config.notes_directory};
-    const char *told = service->config.timeline;
-    if (told[0] != '\0' && !gs_timeline_valid(told)) {
-        return gs_problem_set(problem, GS_EINVAL, "GS_TIMELINE", "GS_TIMELINE: \"%s\" is not a valid timeline name",
-                              told);
-    }
-    (void)gs_timeline_read(&notes, service->timeline, NULL);
-    return 0;
 }
 
 static int set_profile(struct service *service, const struct gs_trust *trust, struct gs_problem *problem) {
@@ -189,27 +167,6 @@ static int name_links(void *context, const struct gs_note_place *notes, const st
         memcpy(ret_links->bytes, ret_family->prefix, sizeof ret_family->prefix);
     }
     return 0;
-}
-
-static int read_keys(struct service *service, struct gs_problem *problem) {
-    const struct gs_serve_config *config = &service->config;
-    if (config->is_single_region) {
-        service->own_key = (struct gs_own_key){.config = config, .pair = &service->keys, .trust = &service->trust};
-        return gs_own_key_read(&service->own_key, problem);
-    }
-    const int error = gs_key_read(config->key_text, config->key_file, &service->keys, problem);
-    return error != 0 ? error : gs_trust_read(config->trust_text, config->trust_file, &service->trust, problem);
-}
-
-/* Changes nothing on disk, so a mistake leaves the store as it was. */
-static int read_files(struct service *service, struct gs_problem *problem) {
-    int error = read_keys(service, problem);
-    if (error == 0 && service->config.key_file != NULL) {
-        gs_secret_warn_if_readable(service->config.key_file);
-    }
-    error = error == 0 ? gs_start_check_identity(&service->config, &service->keys.public_key, &service->trust, problem)
-                       : error;
-    return error == 0 ? gs_token_keys_read(&service->config, &service->token_keys, problem) : error;
 }
 
 /* The audit log is the last writer to the database. Closing the lease lets a successor begin. */
@@ -747,7 +704,6 @@ static int prepare_process(struct service *service, struct gs_problem *problem) 
         return gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start the threads that write the log");
     }
     gs_serve_config_warn(&service->config);
-    error = error != 0 ? error : gs_script_probe_lua(problem);
     return error == 0 && service->config.is_development
                ? gs_development_prepare(&service->development, &service->config, problem)
                : error;
@@ -777,7 +733,9 @@ static int start(struct service *service, struct gs_problem *problem) {
     watch_crashes(service);
     gs_leftovers_look(&service->leftovers, service->config.data_dir, service->config.database_url);
     int error = make_data_dir(service->config.data_dir, problem);
-    error = error != 0 ? error : read_local_timeline(service, problem);
+    /* The copy in the data directory names the links until the store is open. */
+    (void)gs_timeline_read(&(struct gs_note_place){.directory = service->config.notes_directory}, service->timeline,
+                           NULL);
     if (error == 0 && uv_loop_init(&service->loop) != 0) {
         error = gs_problem_set(problem, GS_EIO, "", "cannot create an event loop");
     } else if (error == 0) {
@@ -811,7 +769,8 @@ int gs_cli_serve(int argc, char **argv) {
         gs_serve_config_close(&service.config);
         return 1;
     }
-    error = read_files(&service, &problem);
+    service.own_key = (struct gs_own_key){.config = &service.config, .pair = &service.keys, .trust = &service.trust};
+    error = gs_start_check(&(struct gs_start){.key = &service.own_key, .token_keys = &service.token_keys}, &problem);
     error = error != 0 || service.config.only_checks ? error : start(&service, &problem);
     if (error != 0) {
         gs_log(GS_LOG_ERROR, "failed", "%s%s", problem.detail,

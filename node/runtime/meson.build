@@ -98,6 +98,7 @@ runtime_lib = static_library(
     'recovery/recovery.c',
     'recovery/spill.c',
     'recovery/store_cluster.c',
+    'recovery/store_look.c',
     'recovery/store_opener.c',
     'recovery/shard_settings.c',
     'recovery/store_shard.c',

@@ -28,6 +28,7 @@ struct gs_shared;
 struct gs_sizes;
 struct gs_state_table;
 struct gs_store;
+struct gs_store_facts;
 
 /* The URL of the default store is the prefix, the data directory and the file name, concatenated. */
 #define GS_STORE_DEFAULT_PREFIX "sqlite:"
@@ -99,10 +100,12 @@ struct gs_store_engine {
     /* Calls `warn` for each missing privilege or risky setting of an open store's server. NULL without a server. */
     void (*check_setup)(struct gs_store *store, void (*warn)(const char *text));
 
-    /* The same before a start, even without a store. It changes nothing, and returns an error if no node could use the
-     * server. The next two are also NULL without a server. */
-    int (*check_server)(const char *url, void (*warn)(const char *text), struct gs_problem *problem);
-    /* Checks the syntax without connecting. Returns 0, or GS_EINVAL with a problem that quotes nothing. */
+    /* Makes the checks of `open` without a lock or a change, even while a node runs, and accepts an absent store. It
+     * also calls `warn` like `check_setup`. NULL if the engine writes nothing to a disk. */
+    int (*check)(const char *location, void (*warn)(const char *text), struct gs_store_facts *facts,
+                 struct gs_problem *problem);
+    /* Checks the syntax without connecting. Returns 0, or GS_EINVAL with a problem that quotes nothing. This and the
+     * next one are NULL without a server. */
     int (*check_url)(const char *url, struct gs_problem *problem);
     /* Adds the store's tables, on a connection of its own. */
     int (*measure)(const char *url, struct gs_sizes *sizes);

@@ -51,7 +51,10 @@ int gs_sqlite_strip_asides(const char *path, const struct gs_aside_removal *remo
 int gs_postgres_strip_asides(const char *url, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor,
                              struct gs_problem *problem);
 
-int gs_postgres_check_server(const char *url, void (*warn)(const char *text), struct gs_problem *problem);
+int gs_postgres_check(const char *url, void (*warn)(const char *text), struct gs_store_facts *facts,
+                      struct gs_problem *problem);
+int gs_sqlite_check(const char *path, void (*warn)(const char *text), struct gs_store_facts *facts,
+                    struct gs_problem *problem);
 int gs_postgres_check_url(const char *url, struct gs_problem *problem);
 int gs_postgres_measure(const char *url, struct gs_sizes *sizes);
 void gs_postgres_check_setup(struct gs_store *store, void (*warn)(const char *text));

@@ -105,6 +105,7 @@ process_tests = [
   ['live_resume', files('live/test_live_resume.py'), [], 240],
   ['live_chaos', files('live/test_live_chaos.py'), [], 240],
   ['action_files', files('cli/test_action_files.py'), [], 240],
+  ['machine_doctor', files('cli/test_machine_doctor.py'), [], 300],
   ['setup', files('cli/test_setup.py'), [], 240],
   ['init', files('cli/test_init.py'), [], 240],
   ['migration', files('cli/test_migration.py'), [], 240],

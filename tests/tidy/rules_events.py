@@ -13,7 +13,7 @@ RULES = {
         "node/history/erase.c", "node/history/erased_events.c", "node/history/removal.c", "node/backup/", "node/split/",
         "node/insight/feed.c", "node/runtime/jobs/insight_keeper.c", "node/runtime/recovery/census.c",
         "node/service/history/subject_erase.c", "node/service/live/cached_reader.c", "node/runtime/repair/graft.c",
-        "node/history/log_sample.c",
+        "node/history/log_sample.c", "node/runtime/recovery/store_look.c",
     ),
     r"gs_is_foreign|gs_event_is_owned|gs_event_has_foreign|gs_change_belongs_elsewhere": (
         "node/history/verify.c", "node/insight/insight.c", "node/runtime/recovery/census.c",

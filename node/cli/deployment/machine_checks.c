@@ -9,16 +9,11 @@
 #include "node/cli/http_client.h"
 #include "node/cli/request.h"
 #include "node/cli/start_checks.h"
-#include "node/cli/token_keys.h"
 #include "node/front/listen.h"
 #include "node/runtime/config/key_variable.h"
+#include "node/runtime/health/disk_room.h"
 #include "node/runtime/health/findings.h"
-#include "node/runtime/health/former_database.h"
-#include "node/runtime/recovery/store_cluster.h"
-#include "node/service/service.h"
 #include "node/store/engine.h"
-
-#include "node/base/system/log.h"
 
 #include <errno.h>
 #include <grp.h>
@@ -30,18 +25,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 enum { MISTAKES_MAX = 200, START_POLLS = 6, START_POLL_MS = 500 };
 
 #define FINDING(out, ...) gs_setup_finding_add(out, NULL, __VA_ARGS__)
 
-/* It stands in for a required setting, so that the others can be read. */
-static const char absent[] = "absent";
+#define PACKAGE_DATA "/var/lib/globalstate"
+#define PACKAGE_BACKUPS "/var/backups/globalstate"
 
-static bool is_present(const char *value) {
-    return value != NULL && strcmp(value, absent) != 0;
-}
+/* It stands in for a required setting, so that the others can be read. It is valid as a name and as a secret. */
+static const char absent[] = "absent-k7Qw2Zx9Lm4Vb8Nc3Rt6Yh1Pd";
 
 static void load_settings(const char *path, struct gs_slice text, struct gs_buffer *out) {
     (void)clearenv();
@@ -94,59 +89,57 @@ static bool read_settings(struct gs_serve_config *config, struct gs_buffer *out)
     return false;
 }
 
-static void check_keys(const struct gs_serve_config *config, struct gs_buffer *out) {
+static void report(void *out, const char *code, const struct gs_problem *problem) {
+    if (strstr(problem->detail, absent) == NULL) {
+        FINDING(out, code, "%s", problem->detail);
+    }
+}
+
+static void check_start(const struct gs_serve_config *config, struct gs_buffer *out) {
     struct gs_key_pair pair;
     struct gs_trust trust = {0};
-    struct gs_problem problem = {0};
-    const bool creates_key =
-        config->is_single_region && config->key_text == NULL && access(config->key_file, F_OK) != 0;
-    bool has_key = !creates_key && (config->key_text != NULL || is_present(config->key_file));
-    bool has_trust = !config->is_single_region && (config->trust_text != NULL || is_present(config->trust_file));
-    if (has_key && gs_key_read(config->key_text, config->key_file, &pair, &problem) != 0) {
-        has_key = false;
-        FINDING(out, "file_unusable", "%s", problem.detail);
-    }
-    if (has_trust && gs_trust_read(config->trust_text, config->trust_file, &trust, &problem) != 0) {
-        has_trust = false;
-        FINDING(out, "file_unusable", "%s", problem.detail);
-    }
-    if (has_key && has_trust && is_present(config->region) &&
-        gs_start_check_identity(config, &pair.public_key, &trust, &problem) != 0) {
-        FINDING(out, "setting_invalid", "%s", problem.detail);
-    }
-    if (config->key_file != NULL) {
-        gs_secret_warn_if_readable(config->key_file);
-    }
+    struct gs_token_keys token_keys = {0};
+    struct gs_own_key key = {.config = config, .pair = &pair, .trust = &trust};
+    const struct gs_start start = {.key = &key, .token_keys = &token_keys, .report = report, .context = out};
+    (void)gs_start_check(&start, &(struct gs_problem){0});
     gs_start_warn_of_two_keys(&trust);
-    gs_start_warn_of_settings(config, config->is_single_region ? &(struct gs_trust){.count = 1} : &trust);
+    gs_start_warn_of_settings(config, &trust);
     sodium_memzero(&pair, sizeof pair);
+    gs_token_keys_close(&token_keys);
     gs_trust_close(&trust);
 }
 
-/* The deny list is read by itself, so that a mistake in the keys does not hide one in it. */
-static void check_token_keys(const struct gs_serve_config *config, struct gs_buffer *out) {
-    struct gs_serve_config parts[] = {*config, {.jwt_deny_file = config->jwt_deny_file, .auth_off = true}};
-    parts[0].jwt_deny_file = NULL;
-    for (size_t i = config->jwt_secret == NULL || is_present(config->jwt_secret) ? 0 : 1; i < 2; i++) {
-        struct gs_token_keys keys;
-        struct gs_auth auth = {0};
-        struct gs_problem problem = {0};
-        if (gs_token_keys_read(&parts[i], &keys, &problem) != 0 || gs_auth_init(&auth, &keys.auth, &problem) != 0) {
-            FINDING(out, "file_unusable", "%s", problem.detail);
-        }
-        gs_auth_close(&auth);
-        gs_token_keys_close(&keys);
+/* If the directory is absent, its parent counts. With `is_provided`, systemd creates the directory. */
+static void check_directory(const char *code, const char *name, const char *directory, bool is_provided,
+                            struct gs_buffer *out) {
+    char parent[PATH_MAX];
+    struct statvfs disk;
+    snprintf(parent, sizeof parent, "%s", directory);
+    const bool exists = access(directory, F_OK) == 0;
+    const char *path = exists ? directory : dirname(parent);
+    if ((exists || !is_provided) && access(path, W_OK | X_OK) != 0) {
+        FINDING(out, code, "the node cannot write to %s, %s: %s", name, directory, strerror(errno));
+    } else if (statvfs(path, &disk) == 0 &&
+               (uint64_t)disk.f_bavail * disk.f_frsize < gs_disk_room_least((uint64_t)disk.f_blocks * disk.f_frsize)) {
+        FINDING(out, "disk_low", "%llu MB are free on the disk of %s, %s",
+                (unsigned long long)disk.f_bavail * disk.f_frsize / 1000000, name, directory);
     }
 }
 
-/* systemd creates the package's data directory. */
-static void check_data_dir(const char *directory, bool is_package, struct gs_buffer *out) {
-    char parent[PATH_MAX];
-    snprintf(parent, sizeof parent, "%s", directory);
-    const bool exists = access(directory, F_OK) == 0;
-    if ((exists || !is_package || strcmp(directory, "/var/lib/globalstate") != 0) &&
-        access(exists ? directory : dirname(parent), W_OK | X_OK) != 0) {
-        FINDING(out, "file_unusable", "the node cannot write to GS_DATA_DIR, %s: %s", directory, strerror(errno));
+static void check_disks(const struct gs_serve_config *config, bool is_package, struct gs_buffer *out) {
+    const char *file = gs_store_file(config->database_url);
+    char copy[PATH_MAX];
+    snprintf(copy, sizeof copy, "%s", file != NULL ? file : "");
+    const char *directory = dirname(copy);
+    check_directory("file_unusable", "GS_DATA_DIR", config->data_dir,
+                    is_package && strcmp(config->data_dir, PACKAGE_DATA) == 0, out);
+    if (file != NULL && !config->has_default_store && strcmp(directory, config->data_dir) != 0) {
+        char inside[PATH_MAX + 2]; /* a node does not create this directory, so its parent must not count */
+        snprintf(inside, sizeof inside, "%s/.", directory);
+        check_directory("file_unusable", "the directory of DATABASE_URL", inside, false, out);
+    }
+    if (is_package) {
+        check_directory("backup_unusable", "the directory for backups", PACKAGE_BACKUPS, false, out);
     }
 }
 
@@ -212,24 +205,6 @@ static void check_addresses(const struct gs_serve_config *config, struct gs_buff
     }
 }
 
-static void warn_of_database(const char *text) {
-    gs_log(GS_LOG_WARNING, "database_setup", "%s", text);
-}
-
-static void check_database(const struct gs_serve_config *config, struct gs_buffer *out) {
-    struct gs_problem problem = {0};
-    const struct gs_store_engine *engine = gs_store_engine_of(config->database_url, &problem);
-    if (engine == NULL ||
-        (engine->check_server != NULL && engine->check_server(config->database_url, warn_of_database, &problem) != 0)) {
-        FINDING(out, "database_unusable", "%s", problem.detail);
-    } else if (gs_store_cluster_look(config->database_url, "GS_CLUSTER", config->cluster, &problem) != 0) {
-        FINDING(out, "setting_invalid", "%s", problem.detail);
-    }
-    if (config->has_default_store && gs_former_database_find(config->data_dir)) {
-        FINDING(out, "database_unusable", "DATABASE_URL is not set, but the data directory was used with PostgreSQL");
-    }
-}
-
 void gs_machine_check(const char *path, struct gs_buffer *out) {
     const bool is_package = path != NULL && strcmp(path, GS_PACKAGE_SETTINGS) == 0;
     struct gs_serve_config config = {0};
@@ -240,6 +215,7 @@ void gs_machine_check(const char *path, struct gs_buffer *out) {
     if (error != 0) {
         FINDING(out, "file_unusable", "%s", problem.detail);
     } else if (path != NULL) {
+        gs_settings_check_marks(path, out);
         load_settings(path, gs_contents_of(&text), out);
         gs_proxy_check(path, gs_contents_of(&text), out);
     }
@@ -249,14 +225,9 @@ void gs_machine_check(const char *path, struct gs_buffer *out) {
     }
     if (error == 0 && read_settings(&config, out)) {
         gs_serve_config_warn(&config);
-        if (gs_service_check_access(config.trusted_proxies, config.cors_origins, &problem) != 0) {
-            FINDING(out, "setting_invalid", "%s", problem.detail);
-        }
-        check_keys(&config, out);
-        check_token_keys(&config, out);
-        check_data_dir(config.data_dir, is_package, out);
+        check_start(&config, out);
+        check_disks(&config, is_package, out);
         check_addresses(&config, out);
-        check_database(&config, out);
         gs_serve_config_close(&config);
     }
     gs_setup_warnings_write(NULL, out);

@@ -68,6 +68,9 @@ void gs_proxy_check(const char *path, struct gs_slice node, struct gs_buffer *ou
         return;
     }
     int error = gs_file_read(file, GS_SETTINGS_FILE_MAX, &text, &problem);
+    if (error == 0) {
+        gs_settings_check_marks(file, out);
+    }
     const struct gs_slice target = gs_settings_find(gs_contents_of(&text), "GS_PROXY_NODE");
     const struct gs_slice address = gs_settings_find(node, "SERVER_ADDR");
     if (error == 0 && address.length > 0 && address.bytes[0] == '1' && gs_slice_compare(target, address) != 0) {

@@ -74,7 +74,7 @@ static int read_line(char *line, struct gs_region_list *list, struct gs_problem 
     if (strchr(name, ',') != NULL || (host != NULL && strchr(host, ',') != NULL)) {
         return gs_problem_set(problem, GS_EINVAL, NULL, "separate the columns with spaces instead of commas");
     }
-    if (region.database_url == NULL || list->count == GS_SEEDS_MAX + 1) {
+    if (host == NULL || region.database_url == NULL || list->count == GS_SEEDS_MAX + 1) {
         return gs_problem_set(problem, GS_EINVAL, NULL, "a line is REGION HOST DATABASE_URL, for at most %d regions",
                               GS_SEEDS_MAX + 1);
     }

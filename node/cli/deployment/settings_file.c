@@ -1,8 +1,13 @@
 #include "node/cli/deployment/settings_file.h"
 
+#include "node/runtime/health/findings.h"
+
 #include <globalstate/json.h>
+#include <globalstate/text.h>
 
 #include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static struct gs_slice trim(const uint8_t *begin, const uint8_t *end) {
@@ -59,4 +64,24 @@ struct gs_slice gs_settings_find(struct gs_slice text, const char *name) {
         }
     }
     return found;
+}
+
+void gs_settings_check_marks(const char *path, struct gs_buffer *out) {
+    FILE *file = fopen(path, "re");
+    char *line = NULL;
+    size_t size = 0;
+    for (unsigned number = 1; file != NULL && getline(&line, &size, file) > 0; number++) {
+        const struct gs_slice rest = gs_text_skip_mark(gs_slice_make(line, strlen(line)));
+        struct gs_slice name;
+        struct gs_slice value;
+        if (rest.length < strlen(line) && gs_settings_parse_line(rest, &name, &value) && name.length > 0) {
+            gs_setup_finding_add(out, NULL, "setting_unused",
+                                 "%s, line %u: systemd ignores %.*s, because a byte-order mark precedes it", path,
+                                 number, (int)name.length, (const char *)name.bytes);
+        }
+    }
+    free(line);
+    if (file != NULL) {
+        (void)fclose(file);
+    }
 }

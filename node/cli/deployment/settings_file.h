@@ -15,5 +15,7 @@ struct gs_slice gs_settings_next_line(struct gs_slice *text);
 bool gs_settings_parse_line(struct gs_slice line, struct gs_slice *ret_name, struct gs_slice *ret_value);
 /* Returns the last value of a setting, or an empty slice. */
 struct gs_slice gs_settings_find(struct gs_slice text, const char *name);
+/* Adds a finding for each setting in the file whose line begins with a byte-order mark, which gs_file_read removes. */
+void gs_settings_check_marks(const char *path, struct gs_buffer *out);
 
 #endif

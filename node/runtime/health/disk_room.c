@@ -6,6 +6,9 @@
 #include <string.h>
 #include <sys/statvfs.h>
 
+enum { LEAST_SHARE = 20 };
+#define LEAST_BYTES_MAX (UINT64_C(4) << 30)
+
 struct gs_disk_room {
     struct gs_pooled_job pooled;
     uint64_t free_bytes, size_bytes;
@@ -46,4 +49,8 @@ struct gs_disk_room *gs_disk_room_new(struct gs_background_pool *pool, const cha
 void gs_disk_room_look(const struct gs_disk_room *room, uint64_t *ret_free, uint64_t *ret_size) {
     *ret_free = room->free_bytes;
     *ret_size = room->size_bytes;
+}
+
+uint64_t gs_disk_room_least(uint64_t size_bytes) {
+    return size_bytes / LEAST_SHARE < LEAST_BYTES_MAX ? size_bytes / LEAST_SHARE : LEAST_BYTES_MAX;
 }

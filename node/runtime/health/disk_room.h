@@ -17,5 +17,7 @@ struct gs_disk_room *gs_disk_room_new(struct gs_background_pool *pool, const cha
 /* Returns the last measurement: the bytes available to this process and the size of the disk, or zeros if there is
  * none. */
 void gs_disk_room_look(const struct gs_disk_room *room, uint64_t *ret_free, uint64_t *ret_size);
+/* A disk of this size is low with fewer free bytes than these. */
+uint64_t gs_disk_room_least(uint64_t size_bytes);
 
 #endif

@@ -30,6 +30,7 @@ static const struct kind {
     {"backup_old", CHECK, "a mistake that replicates to all regions could not be undone from a recent backup",
      "run `systemctl enable --now globalstate-backup.timer` and `systemctl start globalstate-backup`, or `globalstate "
      "backup DIR`"},
+    {"backup_unusable", CHECK, "every backup on this machine fails", "follow that advice, and make a backup"},
     {"certificate_ending", CHECK, "clients cannot connect once it has expired",
      "renew the certificate, and reload globalstate-proxy"},
     {"clock_differs", CHECK,
@@ -39,7 +40,9 @@ static const struct kind {
      "use the URL of a running region, and a token with the scope admin, such as the admin-token of globalstate setup"},
     {"database_setup", WARNING, "the node runs, but it can fail later or lose writes",
      "follow that advice; a running node repeats the check when it restarts"},
-    {"database_unusable", CHECK, "the node cannot start or serve", "correct DATABASE_URL, the role or the server"},
+    {"database_unusable", CHECK, "the node cannot start or serve",
+     "follow that advice, or correct DATABASE_URL, the role or the server"},
+    {"disk_low", CHECK, "writes or backups fail when the disk is full", "free disk space, or enlarge the disk"},
     {"file_unusable", CHECK, NO_START, "install the file, and let the node's user read it"},
     {"files", WARNING, "the node accepts fewer clients than its settings allow",
      "raise the limit, and restart the node"},

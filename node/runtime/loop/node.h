@@ -79,6 +79,9 @@ struct gs_node_config {
     void *context;
 };
 
+/* Continues a development node's clock from an earlier run. Returns GS_EINVAL if another node has such data. It needs
+ * only the two directories and `is_development`. Call it before gs_node_start. */
+int gs_node_restore_clock(const struct gs_node_config *config, struct gs_problem *problem);
 /* Opens the store, recovers, and joins the cluster. On failure `problem` says why in one line, and nothing is left
  * running. */
 int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node, struct gs_problem *problem);

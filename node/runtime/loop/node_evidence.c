@@ -3,6 +3,7 @@
 #include "node/base/system/log.h"
 #include "node/core/recover.h"
 #include "node/runtime/loop/node_impl.h"
+#include "node/runtime/recovery/store_look.h"
 
 #include <string.h>
 
@@ -98,9 +99,7 @@ int gs_node_check_owner(const struct gs_node *node, const struct gs_core *core, 
     }
     char owner[GS_CAUSAL_NAME_SIZE];
     gs_core_write_name(core, &witness->origin, owner, sizeof owner);
-    return !has_written ? 0
-                        : gs_problem_set(problem, GS_EINVAL, NULL,
-                                         "the database belongs to the region %.*s; correct DATABASE_URL, or empty the "
-                                         "table global_state.witness if this region is to take it over",
-                                         (int)strcspn(owner, "~"), owner);
+    return !has_written
+               ? 0
+               : gs_problem_set(problem, GS_EINVAL, NULL, GS_STORE_OF_OTHER_REGION, (int)strcspn(owner, "~"), owner);
 }

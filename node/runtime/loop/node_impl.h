@@ -165,8 +165,6 @@ void gs_node_on_wake(uv_poll_t *poll, int status, int events);
 void gs_node_gather_writes(struct gs_node *node);
 
 /* node_controls.c */
-/* Continues a development node's clock from an earlier run. Returns GS_EINVAL if another node has such data. */
-int gs_node_restore_clock(const struct gs_node_config *config, struct gs_problem *problem);
 /* Begins to carry out the requests in `controls`, if there are any. */
 void gs_node_poll_controls(struct gs_node *node);
 

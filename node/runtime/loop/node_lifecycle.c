@@ -110,9 +110,6 @@ static int start_sql_states(struct gs_node *node, struct gs_problem *problem) {
 }
 
 int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node, struct gs_problem *problem) {
-    if (gs_node_restore_clock(config, problem) != 0) {
-        return GS_EINVAL;
-    }
     struct gs_node *node = calloc(1, sizeof *node);
     uint8_t secret[16];
     randombytes_buf(secret, sizeof secret);

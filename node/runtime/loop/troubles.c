@@ -23,8 +23,6 @@ enum { SEED_MS = 3000, JOIN_MS = 5000, REDIS_MS = 1000 };
 enum { OVERLOAD_DELAY_MS = 100, OVERLOAD_BACKGROUND_MS = 1000, OVERLOAD_PATIENCE_MS = 4000 };
 
 /* Disk space is low if it is below both a fraction of the disk and an absolute size. */
-enum { DISK_SHARE = 20 };
-#define DISK_BYTES (UINT64_C(4) << 30)
 
 /* What is damaged. */
 enum { DAMAGED_RECORDS, DAMAGED_DATABASE, DAMAGED_HISTORY };
@@ -228,8 +226,7 @@ static bool has_code(const struct gs_trouble *troubles, uint32_t count, const ch
 
 /* Warns before the disk is full. The condition ends at 1.5 times the threshold, so that it does not flap. */
 static void add_disk(struct looking *looking, const struct gs_node_status *status) {
-    uint64_t share = status->disk_size / DISK_SHARE;
-    uint64_t least = share < DISK_BYTES ? share : DISK_BYTES;
+    const uint64_t least = gs_disk_room_least(status->disk_size);
     const bool was_low = has_code(looking->node->troubles.seen, looking->node->troubles.count, "disk_low");
     if (status->disk_free < least + (was_low ? least / 2 : 0)) {
         struct gs_trouble *trouble = add(looking, "disk_low", "");

@@ -16,6 +16,7 @@
 #include "node/runtime/recovery/gains_reader.h"
 #include "node/runtime/recovery/kept_reader.h"
 #include "node/runtime/recovery/spill.h"
+#include "node/runtime/recovery/store_look.h"
 #include "node/runtime/snapshot/stage.h"
 
 #include <stdio.h>
@@ -181,10 +182,7 @@ static int rebuild(struct recovery *recovery, struct gs_store *store) {
 }
 
 static int name_damage(const struct recovery *recovery, int error, struct gs_problem *problem) {
-    const char *cause =
-        error == GS_EUNTRUSTED
-            ? "the trust file is missing the key of this region, or of a region whose batches are in the log"
-            : gs_error_message(error);
+    const char *cause = error == GS_EUNTRUSTED ? GS_STORE_UNTRUSTED : gs_error_message(error);
     if (error == GS_ECORRUPT) {
         return gs_problem_set(problem, error, NULL, "the log is damaged at or after record %llu: %s",
                               (unsigned long long)(recovery->at > 0 ? recovery->at : recovery->low + 1), cause);

@@ -180,10 +180,11 @@ int gs_pg_program_find(const char *name, struct gs_pg_versions versions, char re
         at += length;
     }
     if (search.found == 0) {
-        return gs_problem_set(problem, GS_EINVAL, NULL,
-                              "%s of PostgreSQL %d was not found; install the package postgresql-client-%d, or add the "
-                              "program's directory to PATH",
-                              name, versions.preferred, versions.preferred);
+        return gs_problem_set(
+            problem, GS_EINVAL, NULL,
+            "%s of PostgreSQL %d was not found; install the package postgresql-client-%d, if necessary from "
+            "PostgreSQL's own repository (apt.postgresql.org), or add the program's directory to PATH",
+            name, versions.preferred, versions.preferred);
     }
     memcpy(ret_path, search.path, sizeof search.path);
     return 0;

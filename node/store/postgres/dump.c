@@ -90,6 +90,11 @@ bool gs_pg_dump_read_warnings(const char *path, bool with_needs, struct gs_buffe
     return file != NULL && fclose(file) == 0;
 }
 
+int gs_pg_dump_find_writer(int server, char ret_program[PATH_MAX], struct gs_problem *problem) {
+    const struct gs_pg_versions versions = {.oldest = server, .preferred = server, .newest = newest_client(server)};
+    return gs_pg_program_find("pg_dump", versions, ret_program, problem);
+}
+
 int gs_pg_dump_find_reader(const struct gs_pg_archive *archive, int target, char ret_program[PATH_MAX],
                            struct gs_problem *problem) {
     const int newest = newest_client(target);
@@ -131,8 +136,7 @@ int gs_postgres_dump(const char *url, const char *to, struct gs_problem *problem
                                NULL};
     int server = 0;
     int error = describe_database(url, to, &server, problem);
-    const struct gs_pg_versions versions = {.oldest = server, .preferred = server, .newest = newest_client(server)};
-    error = error != 0 ? error : gs_pg_program_find("pg_dump", versions, program, problem);
+    error = error != 0 ? error : gs_pg_dump_find_writer(server, program, problem);
     error = error != 0 ? error : gs_pg_program_run(url, arguments, problem);
     return error != 0 ? error : gs_postgres_check_dump(to, problem);
 }

@@ -1,4 +1,4 @@
-/* What load.c needs of a dump. The functions have the errors of gs_postgres_dump. */
+/* What load.c and setup.c need of a dump. The functions have the errors of gs_postgres_dump. */
 #ifndef GS_NODE_STORE_POSTGRES_DUMP_H
 #define GS_NODE_STORE_POSTGRES_DUMP_H
 
@@ -13,5 +13,7 @@ int gs_pg_dump_find_reader(const struct gs_pg_archive *archive, int target, char
 /* Appends the warnings (gs_restore_warn) that were recorded beside the dump at `path`: about the objects that it omits,
  * and with `with_needs` also about those that its own objects need. Returns false if there is no such record. */
 bool gs_pg_dump_read_warnings(const char *path, bool with_needs, struct gs_buffer *warnings);
+/* Finds a pg_dump for a server of this major version. It has the errors of gs_pg_program_find. */
+int gs_pg_dump_find_writer(int server, char ret_program[PATH_MAX], struct gs_problem *problem);
 
 #endif

@@ -115,7 +115,10 @@ int gs_pg_clear_tables(struct gs_pg_link *link, const char *tables);
  * (newer), GS_ESTORE (with the link still open if a lock is in the way), GS_EIO. After an error, the caller closes the
  * link. */
 int gs_pg_migrate(struct gs_pg_link *link);
-/* The same errors without any change, except that a newer schema is accepted. */
+/* The same errors without any change, and GS_EINVAL for an unfinished restore or conversion. The version of an absent
+ * schema is 0. */
+int gs_pg_check_usable(struct gs_pg_link *link, long *ret_version);
+/* The same, except that a newer schema and an unfinished conversion are accepted. */
 int gs_pg_schema_check(struct gs_pg_link *link);
 /* Like gs_pg_schema_check, and GS_EBUSY if another session's locks may block a pending migration. */
 int gs_pg_migration_check(struct gs_pg_link *link);

@@ -1,3 +1,4 @@
+#include "node/store/audit/postgres_convert.h"
 #include "node/store/engines.h"
 #include "node/store/layout.h"
 #include "node/store/migration.h"
@@ -50,6 +51,25 @@ static int read_version(struct gs_pg_link *link, long *ret_version) {
     }
     *ret_version = version;
     return 0;
+}
+
+/* Until the audit entries have moved, audit_log lacks some of them. A node can do the conversion's later stages. */
+static int check_converted(struct gs_pg_link *link) {
+    bool is_converting = false;
+    const int error = link->is_compact ? gs_audit_postgres_is_converting(link, &is_converting) : 0;
+    if (error == 0 && is_converting) {
+        (void)snprintf(link->trouble, sizeof link->trouble,
+                       "the conversion to the compact layout has not finished; run globalstate compact again");
+        return GS_EINVAL;
+    }
+    return error;
+}
+
+int gs_pg_check_usable(struct gs_pg_link *link, long *ret_version) {
+    int error = gs_pg_check_finished(link);
+    error = error != 0 ? error : read_version(link, ret_version);
+    error = error != 0 ? error : gs_pg_layout_read(link);
+    return error != 0 ? error : check_converted(link);
 }
 
 int gs_pg_schema_check(struct gs_pg_link *link) {

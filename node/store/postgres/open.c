@@ -1,5 +1,4 @@
 #include "node/base/system/job_health.h"
-#include "node/store/audit/postgres_convert.h"
 #include "node/store/engines.h"
 #include "node/store/layout.h"
 #include "node/store/migration.h"
@@ -65,18 +64,6 @@ static int reconcile(struct gs_postgres *postgres, bool *ret_pending) {
     return error;
 }
 
-/* Until the audit entries have moved, audit_log lacks some of them. A node can do the conversion's later stages. */
-static int check_converted(struct gs_pg_link *link) {
-    bool is_converting = false;
-    const int error = link->is_compact ? gs_audit_postgres_is_converting(link, &is_converting) : 0;
-    if (error == 0 && is_converting) {
-        (void)snprintf(link->trouble, sizeof link->trouble,
-                       "the conversion to the compact layout has not finished; run globalstate compact again");
-        return GS_EINVAL;
-    }
-    return error;
-}
-
 static int prepare_writer(struct gs_postgres *postgres, bool *ret_pending) {
     int error = gs_pg_lease_lock(postgres);
     if (error == GS_EBUSY) {
@@ -85,6 +72,7 @@ static int prepare_writer(struct gs_postgres *postgres, bool *ret_pending) {
     }
     if (error == 0) {
         error = postgres->purpose == GS_PG_TO_RESTORE ? gs_pg_begin_restore(postgres)
+                : postgres->purpose == GS_PG_TO_USE   ? gs_pg_check_usable(&postgres->link, &(long){0})
                                                       : gs_pg_check_finished(&postgres->link);
     }
     if (error == 0 && postgres->purpose == GS_PG_TO_CONVERT) {
@@ -99,9 +87,6 @@ static int prepare_writer(struct gs_postgres *postgres, bool *ret_pending) {
     }
     if (error == 0) {
         error = gs_pg_prepare(&postgres->link, GS_PG_WRITER);
-    }
-    if (error == 0 && postgres->purpose == GS_PG_TO_USE) {
-        error = check_converted(&postgres->link);
     }
     if (error == 0) {
         error = reconcile(postgres, ret_pending);

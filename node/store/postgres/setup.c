@@ -1,6 +1,12 @@
 /* Finds what does not prevent a start, but would fail later, or lose writes in a rare failure. */
 #include "node/store/engines.h"
+#include "node/store/facts.h"
+#include "node/store/postgres/dump.h"
 #include "node/store/postgres/impl.h"
+#include "node/store/postgres/shard.h"
+
+#include <stdio.h>
+#include <string.h>
 
 /* Each row is a warning. A relation is the node's own if it has the log's owner, or is part of the events or the audit
  * log. The query reads only the catalog, so no lock delays it. */
@@ -46,11 +52,16 @@ static const char settings_findings[] =
 
 /* A database without a store has the schema only if an administrator has created it. */
 static const char rights_query[] =
-    "SELECT to_regclass('delta_log') IS NOT NULL, CASE WHEN to_regnamespace('global_state') IS NULL THEN "
+    "SELECT CASE WHEN to_regnamespace('global_state') IS NULL THEN "
     "has_database_privilege(current_database(), 'CREATE') ELSE has_schema_privilege('global_state', 'CREATE') END, "
     "format('the role %1$I cannot create the tables; run GRANT CREATE ON %2$s TO %1$I', current_user, CASE WHEN "
     "to_regnamespace('global_state') IS NULL THEN format('DATABASE %I', current_database()) ELSE 'SCHEMA global_state' "
     "END)";
+
+/* SQL cannot read a disk's free space. This query writes a temporary file of 4 MB, which needs no privilege. */
+static const char room_query[] =
+    "SET work_mem = '64kB'; SELECT count(*) FROM unnest(array_fill(repeat('x', 1000), ARRAY[4000]))";
+#define DISK_FULL "53100"
 
 static void warn_of_rows(struct gs_pg_link *link, const char *sql, void (*warn)(const char *text)) {
     PGresult *result = NULL;
@@ -68,25 +79,41 @@ void gs_postgres_check_setup(struct gs_store *store, void (*warn)(const char *te
     warn_of_rows(&gs_postgres_of(store)->link, settings_findings, warn);
 }
 
-int gs_postgres_check_server(const char *url, void (*warn)(const char *text), struct gs_problem *problem) {
+static int check_rights(struct gs_pg_link *link) {
+    PGresult *rights = NULL;
+    int error = gs_pg_link_query(link, rights_query, &rights);
+    if (error == 0 && PQgetvalue(rights, 0, 0)[0] != 't') {
+        (void)snprintf(link->trouble, sizeof link->trouble, "%s", PQgetvalue(rights, 0, 1));
+        error = GS_EINVAL;
+    }
+    PQclear(rights);
+    return error;
+}
+
+int gs_postgres_check(const char *url, void (*warn)(const char *text), struct gs_store_facts *facts,
+                      struct gs_problem *problem) {
     static const char name[] = "globalstate doctor";
     struct gs_pg_link link = {.conn = NULL};
-    PGresult *rights = NULL;
+    long version = 0;
     int error = gs_pg_link_open(&link, url, name);
     if (error == 0) {
+        char program[PATH_MAX];
+        (void)gs_pg_dump_find_writer(PQserverVersion(link.conn) / 10000, program, &facts->backup);
         warn_of_rows(&link, settings_findings, warn);
     }
     error = error != 0 ? error : gs_pg_session_is_own(&link, url, name);
     error = error != 0 ? error : gs_pg_session_check(&link);
-    error = error != 0 ? error : gs_pg_link_query(&link, rights_query, &rights);
-    if (error != 0) {
-        gs_problem_set(problem, error, NULL, "PostgreSQL: %s", link.trouble);
-    } else if (PQgetvalue(rights, 0, 0)[0] == 't') {
+    error = error != 0 ? error : gs_pg_check_usable(&link, &version);
+    error = error != 0 || version > 0 ? error : check_rights(&link);
+    if (error == 0 && version > 0) {
+        facts->exists = true;
+        facts->has_shard = gs_pg_query_shard(&link, (uint64_t)version, &facts->shard) == 0;
+        gs_pg_witness_look(&link, &facts->witness);
         warn_of_rows(&link, findings, warn);
-    } else if (PQgetvalue(rights, 0, 1)[0] != 't') {
-        error = gs_problem_set(problem, GS_EINVAL, NULL, "PostgreSQL: %s", PQgetvalue(rights, 0, 2));
     }
-    PQclear(rights);
+    if (error == 0 && gs_pg_link_command(&link, room_query) != 0 && strcmp(link.sqlstate, DISK_FULL) == 0) {
+        error = GS_ESTORE;
+    }
     gs_pg_link_close(&link);
-    return error;
+    return error == 0 ? 0 : gs_problem_set(problem, error, NULL, "PostgreSQL: %s", link.trouble);
 }

@@ -50,6 +50,14 @@ static struct gs_store_witness parse(const PGresult *row) {
     return witness;
 }
 
+void gs_pg_witness_look(struct gs_pg_link *link, struct gs_store_witness *witness) {
+    PGresult *row = NULL;
+    if (gs_pg_link_query(link, read_sql, &row) == 0) {
+        *witness = parse(row);
+    }
+    PQclear(row);
+}
+
 int gs_postgres_read_witness(struct gs_store *store, bool *ret_is_shared, struct gs_store_witness *ret_witness) {
     struct gs_postgres *postgres = gs_postgres_of(store);
     PGresult *state = NULL;

@@ -27,6 +27,9 @@ struct gs_pg_witness {
 int gs_postgres_read_witness(struct gs_store *store, bool *ret_is_shared, struct gs_store_witness *ret_witness);
 void gs_postgres_set_witness(struct gs_store *store, const gs_origin *origin, uint64_t directory);
 
+/* Reads the witness over any connection. It leaves `witness` unchanged after an error. */
+void gs_pg_witness_look(struct gs_pg_link *link, struct gs_store_witness *witness);
+
 /* Call this after checking on a new connection that the log has all acknowledged commits; `error` is the result. It
  * schedules a rewrite of the witness (the row that proves the log complete), and revokes the witness if commits are
  * missing. */

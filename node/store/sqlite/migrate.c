@@ -1,8 +1,10 @@
 #include "node/store/engines.h"
+#include "node/store/facts.h"
 #include "node/store/migration.h"
 #include "node/store/sqlite/impl.h"
 
 #include <errno.h>
+#include <string.h>
 #include <unistd.h>
 
 /* The first column of the first row of `sql`. SQLITE_OK or an SQLite error. */
@@ -88,6 +90,32 @@ int gs_sqlite_find(const char *path, bool *ret_is_current, struct gs_problem *pr
     if (error == 0) {
         *ret_is_current = version == (int64_t)gs_sqlite_migration_count;
     }
+    return error;
+}
+
+/* The connection is read-only, because any other one would checkpoint the WAL of a crashed node when it closes. */
+int gs_sqlite_check(const char *path, void (*warn)(const char *text), struct gs_store_facts *facts,
+                    struct gs_problem *problem) {
+    enum { BUSY_MS = 5000 };
+    sqlite3 *db = NULL;
+    int64_t version = 0, index = 0, count = 0;
+    (void)warn;
+    if (path[0] != '\0' && access(path, F_OK) != 0 && errno == ENOENT) {
+        return 0;
+    }
+    if (access(path, R_OK | W_OK) != 0) {
+        return gs_problem_set(problem, GS_EIO, NULL, "sqlite:%s: %s", path, strerror(errno));
+    }
+    int result = sqlite3_open_v2(path, &db, SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, NULL);
+    result = result == SQLITE_OK ? sqlite3_busy_timeout(db, BUSY_MS) : result;
+    result = result == SQLITE_OK ? schema_version(db, &version) : result;
+    const int error =
+        result == SQLITE_OK ? gs_sqlite_check_schema(db, path, problem) : gs_sqlite_problem(problem, db, path, result);
+    facts->exists = version > 0;
+    facts->has_shard = error == 0 && query_int(db, "SELECT shard_index FROM shard", &index) == SQLITE_OK &&
+                       query_int(db, "SELECT shard_count FROM shard", &count) == SQLITE_OK;
+    facts->shard = (struct gs_shard){.index = (uint32_t)index, .count = (uint32_t)count};
+    (void)sqlite3_close(db); /* without statements it cannot be busy */
     return error;
 }
 
