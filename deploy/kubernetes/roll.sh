@@ -49,7 +49,7 @@ list_pods() {
 # choose_action POD PODS REVISION: prints `evict` or `remove` if a running pod may be stopped, and otherwise why not.
 choose_action() {
     local other revision ready query report action="no other pod is ready"
-    local idle='"status":"draining"|"code":"not_joined"'
+    local idle='"status":"draining"|"code":"not_joined"|until a peer connects'
     while IFS=, read -r other revision ready _; do
         [[ $other != "$1" ]] || continue
         query=
@@ -57,7 +57,7 @@ choose_action() {
         if report=$(health "$other" "$query"); then
             [[ $ready != True ]] || action=evict
         elif [[ $report == *'"role":"active"'* && $report =~ $idle && $report != *'"store_away"'* ]]; then
-            # POD is the standby of a region that is drained or has not joined its cluster. The budget would protect it.
+            # POD is the standby of a region that is drained or waits for a peer. The budget would protect it.
             action=remove
         elif [[ $ready == True && $report != *'"role":"standby"'* ]]; then
             action="the health check of $other fails: ${report%%$'\n'*}"

@@ -502,7 +502,6 @@ static int start_node(struct service *service, struct gs_problem *problem) {
         .seeds = config->seeds,
         .seed_count = config->seed_count,
         .accepts_lost_keys = config->accepts_lost_keys,
-        .has_lost_database_url = config->has_default_store && gs_former_database_find(config->data_dir),
         .are_timers_off = !config->runs_timers,
         .is_detection_off = !config->detects_violations,
         .crashed_timer = service->has_crashed_timer ? &service->crashed_timer : NULL,

@@ -5,6 +5,7 @@
 #include "node/base/system/log.h"
 #include "node/cli/files.h"
 #include "node/cli/leftovers.h"
+#include "node/runtime/health/former_database.h"
 #include "node/runtime/jobs/key_fetcher.h"
 #include "node/runtime/loop/node.h"
 #include "node/runtime/recovery/store_look.h"
@@ -57,6 +58,16 @@ struct run {
 static int check_lua(struct run *run, struct gs_problem *problem) {
     (void)run;
     return gs_script_probe_lua(problem);
+}
+
+static int check_database_url(struct run *run, struct gs_problem *problem) {
+    if (!run->config->has_default_store || !gs_former_database_find(run->config->data_dir)) {
+        return 0;
+    }
+    return gs_problem_set(problem, GS_EINVAL, "DATABASE_URL",
+                          "DATABASE_URL is not set, but this region has run on PostgreSQL. Set it again, or to move "
+                          "the region to SQLite, set it to %s",
+                          run->config->database_url);
 }
 
 static int read_key(struct run *run, struct gs_problem *problem) {
@@ -170,11 +181,17 @@ static const struct {
     const char *code;
     int (*run)(struct run *run, struct gs_problem *problem);
 } checks[] = {
-    {"file_unusable", check_lua},       {"file_unusable", read_key},
-    {"file_unusable", read_trust},      {"setting_invalid", check_identity},
-    {"file_unusable", read_token_keys}, {"file_unusable", check_key_set},
-    {"setting_invalid", check_access},  {"setting_invalid", check_timeline_name},
-    {"setting_invalid", restore_clock}, {"database_unusable", check_store},
+    {"file_unusable", check_lua},
+    {"database_unusable", check_database_url},
+    {"file_unusable", read_key},
+    {"file_unusable", read_trust},
+    {"setting_invalid", check_identity},
+    {"file_unusable", read_token_keys},
+    {"file_unusable", check_key_set},
+    {"setting_invalid", check_access},
+    {"setting_invalid", check_timeline_name},
+    {"setting_invalid", restore_clock},
+    {"database_unusable", check_store},
 };
 
 int gs_start_check(const struct gs_start *start, struct gs_problem *problem) {

@@ -235,6 +235,10 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
     if (strcmp(name, GS_NOTE_RESTORED) == 0) {
         gs_catch_up_note_restored(core);
     }
+    if (strcmp(name, GS_NOTE_DOUBT) == 0 && bytes.length == 1) {
+        core->start->noted_doubt = bytes.bytes[0] == GS_DOUBT_REBOOTED ? GS_DOUBT_REBOOTED : GS_DOUBT_REPLACED;
+        gs_catch_up_note_doubt(core, core->start->noted_doubt);
+    }
     core->mode.is_outdated = core->mode.is_outdated || strcmp(name, GS_NOTE_OUTDATED) == 0;
     if (strcmp(name, GS_NOTE_STALE) == 0) {
         core->left_behind->is_stale = core->left_behind->rejoin.active = true;
@@ -311,6 +315,19 @@ static int begin_anew(struct gs_core *core, enum gs_verdict verdict) {
     return gs_core_reincarnate(core);
 }
 
+static enum gs_doubt find_doubt(const struct gs_core *core, enum gs_verdict verdict) {
+    if (core->config.lost.seq > 0 || core->origins.self == NULL) {
+        return GS_DOUBT_REPLACED;
+    }
+    if (core->start->is_witnessed) {
+        return GS_DOUBT_NONE;
+    }
+    /* The incarnation that began after an earlier reboot may have no event yet, and then nothing vouches for it. */
+    const bool is_repeated = gs_confirm_lists(core, &core->origins.self->origin) && gs_evidence_find_loss(core) == NULL;
+    return verdict == GS_VERDICT_ASK_ALL || verdict == GS_VERDICT_CONFIRMABLE || is_repeated ? GS_DOUBT_REBOOTED
+                                                                                             : GS_DOUBT_REPLACED;
+}
+
 int gs_core_start(struct gs_core *core) {
     core->mode.recovering = false;
     core->mode.began_with_log = core->log.position > 0;
@@ -338,8 +355,7 @@ int gs_core_start(struct gs_core *core) {
     const enum gs_verdict verdict = gs_evidence_weigh(core);
     core->start->is_witnessed = verdict == GS_VERDICT_COMPLETE || verdict == GS_VERDICT_LIKELY;
     core->start->asks_reachable = verdict == GS_VERDICT_LIKELY;
-    core->start->is_new_machine = verdict == GS_VERDICT_LIKELY &&
-                                  !(core->config.has_numbered && gs_numbered_vouches(core, &core->config.numbered));
+    gs_catch_up_note_doubt(core, find_doubt(core, verdict));
     /* An empty disk waits its moment for a first word on any machine: that says which types have homes, too. */
     core->clocks->right_step_ms =
         core->config.has_numbered && core->origins.applied.count > 0 ? core->config.numbered.right_step_ms : 0;

@@ -110,7 +110,7 @@ def main():
                  GS_START_WAIT="100") as cluster:
         giver, taker = cluster[EU], cluster[AP]
         giver.seeds = []
-        giver.start()
+        giver.start_alone()
         begin = time.monotonic()
         fill(giver, options.aggregates, options.events)
         print(f"{options.events} events over {options.aggregates} aggregates written in "

@@ -127,7 +127,7 @@ class Changing(unittest.TestCase):
             node.start(wait=False)
             wait_for("the port", node.read_status)
             wait_for("the rejection", lambda: "seed_foreign" in node.call("GET", "/health").body.decode())
-        time.sleep(2)  # By default, the node serves after 1.5 s.
+        time.sleep(2)  # longer than the bounded wait for peers
         response = node.call("GET", "/state/player")
         self.assertEqual((response.status, response.json.get("code")), (503, "starting"))
         cluster[US].start(wait=False)

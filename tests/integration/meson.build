@@ -244,6 +244,7 @@ process_tests = [
   ['bootstrap', files('replication/test_bootstrap.py'), [], 240],
   ['snapshot_order', files('replication/test_snapshot_order.py'), [], 400],
   ['catch_up', files('replication/test_catch_up.py'), [], 400],
+  ['await_peer', files('replication/test_await_peer.py'), [], 600],
   ['old_backup', files('storage/test_old_backup.py'), [], 300],
   ['drain', files('ownership/test_drain.py'), [], 300],
   ['suspend', files('membership/test_suspend.py'), [], 300],

@@ -75,6 +75,21 @@ static void check_members(struct sim_world *world, const struct sim_node *node) 
     }
 }
 
+static void check_empty_store(struct sim_world *world, const struct sim_node *node) {
+    const struct gs_core *core = node->core;
+    bool has_peer = false;
+    bool has_met = false;
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *entry = &core->config.trust->entries[i];
+        has_peer =
+            has_peer || (gs_stable_counts(core, entry) && strcmp(entry->region, core->origins.self->region) != 0);
+        has_met = has_met || node->catch_up.has_reported[i];
+    }
+    if (core->config.awaits_peer && !core->mode.began_with_log && !core->mode.retired && has_peer && !has_met) {
+        sim_fail(world, "current: node %u is ready with an empty store, and has met no peer", node->index);
+    }
+}
+
 static const char *why_missing(const struct sim_world *world, const struct sim_node *node, const gs_origin *origin) {
     const struct gs_core *core = node->core;
     for (uint32_t i = 0; node->is_out && i < world->plan.nodes; i++) {
@@ -119,6 +134,7 @@ void sim_catch_up_check(struct sim_world *world, struct sim_node *node, const st
     if (node->catch_up.is_due && (!gs_core_is_catching_up(node->core) || gs_catch_up_is_importing(node->core))) {
         node->catch_up.is_due = false;
         check_members(world, node);
+        check_empty_store(world, node);
         check_events(world, node);
     }
 }

@@ -28,6 +28,7 @@ foreach kind, seeds : {'chains': '100', 'clocks': '300', 'forks': '250', 'found'
   test('simulation-' + kind, simulate, args: ['--' + kind, '--first', '1', '--seeds', seeds], suite: 'simulation', timeout: 1200)
 endforeach
 test('simulation-sharing', simulate, args: ['--homes', '--options', 'shipped,sharing', '--first', '1', '--seeds', '5'], suite: 'simulation', timeout: 300)
+test('simulation-await', simulate, args: ['--homes', '--options', 'shipped,await', '--first', '1', '--seeds', '10'], suite: 'simulation', timeout: 300)
 test('simulation-database', simulate, args: ['--options', 'shipped,database', '--first', '1', '--seeds', '30'], suite: 'simulation', timeout: 300)
 
 # Each test of a single seed pins its options, so that it replays the same history when the draws change.

@@ -41,6 +41,7 @@ static struct gs_core *make_core(struct sim_world *world, const struct sim_node 
         .ack_interval_ms = world->plan.has_default_delays ? 5000 : 1500,
         .start_wait_ms = 1500,
         .catch_up_timeout_ms = world->plan.catches_up ? 4000 : 0,
+        .awaits_peer = (world->plan.options & SIM_OPTION_AWAIT) != 0 && !world->plan.byzantine,
         .close_after_ms = world->plan.has_default_delays ? 30000 : 1000,
         .shard = world->plan.shard,
         .is_successor = world->plan.shard.count > 0,

@@ -12,23 +12,12 @@ static const struct {
     const char *name;
     uint32_t options;
 } names[] = {
-    {"shipped", SIM_OPTIONS_SHIPPED},
-    {"catch-up", SIM_OPTION_CATCH_UP},
-    {"redo", SIM_OPTION_REDO},
-    {"queues", SIM_OPTION_QUEUES},
-    {"aside", SIM_OPTION_ASIDE},
-    {"newest", SIM_OPTION_NEWEST},
-    {"dials", SIM_OPTION_DIALS},
-    {"cold", SIM_OPTION_COLD},
-    {"closed", SIM_OPTION_CLOSED},
-    {"standbys", SIM_OPTION_STANDBYS},
-    {"drains", SIM_OPTION_DRAINS},
-    {"sharing", SIM_OPTION_SHARING},
-    {"strict", SIM_OPTION_STRICT},
-    {"staged", SIM_OPTION_STAGED},
-    {"database", SIM_OPTION_DATABASE},
-    {"fence", SIM_OPTION_FENCE},
-    {"none", 0},
+    {"shipped", SIM_OPTIONS_SHIPPED},  {"catch-up", SIM_OPTION_CATCH_UP}, {"redo", SIM_OPTION_REDO},
+    {"queues", SIM_OPTION_QUEUES},     {"aside", SIM_OPTION_ASIDE},       {"newest", SIM_OPTION_NEWEST},
+    {"dials", SIM_OPTION_DIALS},       {"cold", SIM_OPTION_COLD},         {"closed", SIM_OPTION_CLOSED},
+    {"standbys", SIM_OPTION_STANDBYS}, {"drains", SIM_OPTION_DRAINS},     {"sharing", SIM_OPTION_SHARING},
+    {"strict", SIM_OPTION_STRICT},     {"staged", SIM_OPTION_STAGED},     {"database", SIM_OPTION_DATABASE},
+    {"fence", SIM_OPTION_FENCE},       {"await", SIM_OPTION_AWAIT},       {"none", 0},
 };
 
 static bool is_pinned;

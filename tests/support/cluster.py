@@ -102,6 +102,14 @@ class Node:
         if wait:
             self.wait_ready()
 
+    def start_alone(self):
+        """Starts once without waiting for a peer, for a test that needs an empty or outdated store to serve."""
+        usual, self.extra = self.extra, {**self.extra, "GS_AWAIT_PEER": "off"}
+        try:
+            self.start()
+        finally:
+            self.extra = usual
+
     def alive(self):
         return self.process is not None and self.process.poll() is None
 
@@ -319,10 +327,11 @@ class Cluster:
         with open(path, "w", encoding="utf-8") as file:
             file.write(text)
 
-    def start(self):
-        for node in self:
+    def start(self, *nodes):
+        """Starts these nodes, or all, together. A node with an empty store is not ready before it has met a peer."""
+        for node in nodes or self:
             node.start(wait=False)
-        for node in self:
+        for node in nodes or self:
             node.wait_ready()
 
     def __iter__(self):

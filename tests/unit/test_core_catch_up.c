@@ -402,6 +402,73 @@ static void test_a_node_that_has_set_its_log_aside_waits_for_a_peer(void **state
     ASSERT_READY(fixture, 0);
 }
 
+static void test_an_empty_store_waits_for_a_peer_and_its_events(void **state) {
+    struct core_fixture *fixture = *state;
+    const struct gs_head head = head_at(fixture, 0, 2);
+    const struct gs_head other = head_at(fixture, 1, 1);
+    fixture->config.catch_up_timeout_ms = TIMEOUT_MS;
+    fixture->config.awaits_peer = true;
+    core_restart(fixture);
+    pass(fixture, 2 * TIMEOUT_MS);
+    ASSERT_WAITS(fixture, 0);
+    core_link(fixture, 0, &head, 1);
+    pass(fixture, 2 * TIMEOUT_MS);
+    ASSERT_WAITS(fixture, 2);
+    end_link(fixture, 0, false);
+    pass(fixture, 2 * TIMEOUT_MS);
+    ASSERT_WAITS(fixture, 2);
+    core_link(fixture, 2, NULL, 0);
+    pass(fixture, 2 * TIMEOUT_MS);
+    ASSERT_WAITS(fixture, 2);
+    core_link(fixture, 1, &other, 1);
+    struct gs_buffer record = {0};
+    test_author_batch(&fixture->authors[1], 1, 0, &record);
+    core_push(fixture, 1, &record);
+    gs_buffer_close(&record);
+    pass(fixture, 2 * TIMEOUT_MS);
+    ASSERT_READY(fixture, 2);
+}
+
+/* The machine has recorded an event that the log lacks. Returns the head of the log's own events. */
+static struct gs_head go_back(struct core_fixture *fixture) {
+    const struct gs_head own = gs_core_stored(fixture->core)->heads[0];
+    fixture->config.awaits_peer = true;
+    fixture->config.numbered.stored.seq = fixture->config.numbered.sealed.seq = own.seq + 1;
+    core_restart(fixture);
+    return own;
+}
+
+static void test_empty_peers_end_the_wait_only_if_there_is_no_other(void **state) {
+    struct core_fixture *fixture = *state;
+    (void)go_back(fixture);
+    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
+        ASSERT_WAITS(fixture, 0);
+        core_link(fixture, i, NULL, 0);
+        pass(fixture, 2 * CONNECT_MS);
+    }
+    ASSERT_READY(fixture, 0);
+}
+
+static void test_the_wait_for_a_peer_outlasts_a_restart(void **state) {
+    struct core_fixture *fixture = *state;
+    const struct gs_numbered vouching = fixture->config.numbered;
+    const struct gs_head own = go_back(fixture);
+    fixture->config.numbered = vouching;
+    for (int i = 0; i < 2; i++) {
+        pass(fixture, 2 * CONNECT_MS);
+        ASSERT_WAITS(fixture, 0);
+        core_restart(fixture);
+    }
+    core_link(fixture, 0, &own, 1);
+    pass(fixture, 2 * CONNECT_MS);
+    ASSERT_READY(fixture, 0);
+    core_write(fixture, "own", increment);
+    assert_true(gs_core_get_numbered(fixture->core, &fixture->config.numbered));
+    core_restart(fixture);
+    pass(fixture, 2 * CONNECT_MS);
+    ASSERT_READY(fixture, 0);
+}
+
 #define RESTARTED(test) cmocka_unit_test_setup_teardown(test, open_restarted, core_teardown)
 
 int main(void) {
@@ -429,6 +496,9 @@ int main(void) {
         RESTARTED(test_nothing_expires_during_the_catch_up),
         RESTARTED(test_a_start_writes_the_acknowledgment_that_was_due),
         RESTARTED(test_a_new_incarnation_does_not_deny_the_write_that_is_being_stored),
+        RESTARTED(test_empty_peers_end_the_wait_only_if_there_is_no_other),
+        RESTARTED(test_the_wait_for_a_peer_outlasts_a_restart),
+        cmocka_unit_test_setup_teardown(test_an_empty_store_waits_for_a_peer_and_its_events, core_setup, core_teardown),
         cmocka_unit_test_setup_teardown(test_a_node_that_has_set_its_log_aside_waits_for_a_peer, core_setup,
                                         core_teardown),
         cmocka_unit_test_setup_teardown(test_an_empty_node_catches_up_with_a_late_first_peer, core_setup,

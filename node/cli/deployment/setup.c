@@ -331,10 +331,9 @@ static int write_node_settings(struct setup *setup, const struct gs_listed_regio
                                      {"GS_ADVERTISE_ADDR", region->address},
                                      {"GS_PUBLIC_URL", region->url},
                                      {"GS_SUSPEND_AFTER", NULL},
-                                     {"GS_FENCE_AFTER", NULL},
-                                     {"GS_AWAIT_PEER", NULL}};
+                                     {"GS_FENCE_AFTER", NULL}};
     text.failed = seeds.failed;
-    edit(gs_contents_of(&setup->template), changes, count >= 3 ? 6 : count == 2 ? 8 : 9, &text);
+    edit(gs_contents_of(&setup->template), changes, count >= 3 ? 6 : 8, &text);
     const int error = write_settings(setup, region->name, "globalstate.env", &text);
     gs_buffer_close(&seeds);
     gs_buffer_close(&text);

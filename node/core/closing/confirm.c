@@ -5,6 +5,7 @@
 #include "node/core/closing/private.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/exchange/update.h"
+#include "node/core/identity/catch_up.h"
 #include "node/core/log/away.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
@@ -66,7 +67,7 @@ static bool is_contradicted(const struct gs_core *core, const struct gs_head *ou
     return false;
 }
 
-static bool is_listed(const struct gs_core *core, const gs_origin *origin) {
+bool gs_confirm_lists(const struct gs_core *core, const gs_origin *origin) {
     bool listed = false;
     for (uint32_t i = 0; i < core->unconfirmed->count; i++) {
         listed = listed || gs_origin_equal(&core->unconfirmed->origins[i].origin, origin);
@@ -79,7 +80,7 @@ static bool is_left_to_another(const struct gs_core *core, const gs_origin *orig
     for (uint32_t i = 0; i < core->closings->proposal_count; i++) {
         const struct gs_proposal *proposal = &core->closings->proposals[i];
         if (gs_origin_equal(&proposal->of, origin) && !gs_origin_equal(&proposal->by, &core->origins.self->origin) &&
-            gs_closing_find(core, &proposal->by) == NULL && !is_listed(core, &proposal->by)) {
+            gs_closing_find(core, &proposal->by) == NULL && !gs_confirm_lists(core, &proposal->by)) {
             return true;
         }
     }
@@ -117,13 +118,22 @@ bool gs_confirm_covers(const struct gs_core *core, const struct gs_origin_state 
     return false;
 }
 
+bool gs_confirm_is_given(const struct gs_core *core) {
+    bool is_given = false;
+    for (uint32_t i = 0; i < core->unconfirmed->count; i++) {
+        is_given = is_given || core->unconfirmed->origins[i].is_confirmed;
+    }
+    return is_given;
+}
+
 int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *problem) {
     if (core->mode.retired) {
         return gs_problem_set(problem, GS_ERETIRED, NULL, "%s", gs_error_message(GS_ERETIRED));
     }
-    if (core->origins.self == NULL || core->mode.waiting_for_peers || core->mode.catching_up ||
+    const bool ends_wait = gs_catch_up_has_waited_after_reboot(core);
+    if (core->origins.self == NULL || core->mode.waiting_for_peers || (core->mode.catching_up && !ends_wait) ||
         gs_left_behind_is_stale(core)) {
-        return gs_problem_set(problem, GS_EBUSY, NULL, "the node does not accept writes yet");
+        return gs_problem_set(problem, GS_EBUSY, NULL, "the node accepts no confirmation now; see its /health");
     }
     bool open = false;
     bool closed = false;

@@ -2,7 +2,8 @@
  * can then be closed (permanently ended) without the votes of unreachable members.
  *
  * A node that cannot reach every member after a reboot begins a new incarnation (identity/start.c). The rights and
- * homes of the earlier one are frozen until it is closed, which takes a vote of every member.
+ * homes of the earlier one are frozen until it is closed, which takes a vote of every member. A node that
+ * reaches no member may also be waiting for a peer (identity/catch_up.h), and the confirmation ends that wait.
  *
  * A clean-shutdown marker on disk cannot replace the votes. Take an image of the stopped machine, including the marker.
  * Start the original, let it spend rights while it is linked only to region C, and destroy it. Start the image while C
@@ -45,6 +46,10 @@ void gs_confirm_recover(struct gs_core *core, struct gs_slice note);
 /* Returns the name of an unreachable member whose vote is needed to close this region's earlier incarnation, if an
  * operator's disk confirmation could replace that vote. Otherwise returns NULL. */
 const char *gs_confirm_awaited(const struct gs_core *core);
+/* True if gs_confirm_remember has recorded the origin. */
+bool gs_confirm_lists(const struct gs_core *core, const gs_origin *origin);
+/* True if an operator has confirmed the disk since this process started. */
+bool gs_confirm_is_given(const struct gs_core *core);
 /* Accepts an operator's confirmation that this disk has all events of the region's earlier incarnations. The call is
  * idempotent. Sets `*ret_done` if their rights and homes have passed to the current incarnation. Returns 0, or
  * GS_ENOTFOUND, GS_ERETIRED or GS_EBUSY with a `problem`. */

@@ -29,7 +29,3 @@ void gs_homes_note_write_finished(struct gs_core *core) {
 void gs_follow_retry_now(struct gs_core *core) {
     core->follow->retry_mono_ms = 0;
 }
-
-uint64_t gs_homes_progress(const struct gs_core *core) {
-    return core->homes->progress;
-}

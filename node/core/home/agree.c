@@ -130,10 +130,6 @@ static void note_stop(const struct gs_core *core, struct gs_home_type *home, str
     }
 }
 
-static uint64_t count_steps(struct gs_home_step_taken taken) {
-    return taken.round * (GS_HOME_OWNED + 1) + taken.step;
-}
-
 static int refresh(struct gs_core *core, struct gs_slice type) {
     const struct gs_rules *rules = gs_rules_find(core, type);
     struct gs_home_type *home = (struct gs_home_type *)gs_table_find(&core->homes->types, type);
@@ -151,7 +147,6 @@ static int refresh(struct gs_core *core, struct gs_slice type) {
         struct gs_slice map = gs_slice_make(steps.bytes, steps.length);
         home->wanted = wanted;
         home->ours = read_step(gs_map_get(map, (const char *)gs_member_id(&core->config.keys.public_key, key).bytes));
-        core->homes->progress -= count_steps(home->greatest);
         home->greatest = (struct gs_home_step_taken){0};
         gs_reader_init(&reader, map.bytes, map.length);
         for (uint32_t left = map.length > 0 ? gs_read_map(&reader, UINT32_MAX) : 0; left > 0; left--) {
@@ -159,7 +154,6 @@ static int refresh(struct gs_core *core, struct gs_slice type) {
             struct gs_home_step_taken taken = read_step(gs_read_value(&reader));
             home->greatest = is_greater(taken, home->greatest) ? taken : home->greatest;
         }
-        core->homes->progress += count_steps(home->greatest);
         note_stop(core, home, map);
         if (shown != (gs_home_step_of(core, type) == GS_HOME_OWNED)) {
             gs_cells_invalidate_views(core);

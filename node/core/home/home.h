@@ -307,8 +307,6 @@ uint64_t gs_homes_deadline(const struct gs_core *core);
 void gs_homes_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);
 /* True if any type has homes, or had them. */
 bool gs_homes_are_used(const struct gs_core *core);
-/* Returns a number that grows with each step of a type's switch to homes. */
-uint64_t gs_homes_progress(const struct gs_core *core);
 /* Returns the number of the latest commit that transfers a home to another region. */
 uint64_t gs_homes_last_transfer_commit(const struct gs_core *core);
 /* Schedules another pass over the peers' requests for homes, which may have waited for a local write. */

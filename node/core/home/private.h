@@ -7,7 +7,6 @@
 
 /* The state of the module home.h. */
 struct gs_homes {
-    uint64_t progress;     /* see gs_homes_progress */
     struct gs_table types; /* the types that have or once had homes */
     bool look; /* a tick is due at once, for example because a schema or a member's declaration has changed */
     uint64_t look_mono_ms;

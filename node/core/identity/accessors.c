@@ -13,6 +13,10 @@ bool gs_catch_up_is_importing(const struct gs_core *core) {
     return core->catch_up->is_importing;
 }
 
+bool gs_catch_up_has_waited_after_reboot(const struct gs_core *core) {
+    return core->start->noted_doubt == GS_DOUBT_REBOOTED;
+}
+
 bool gs_start_awaits_only_clocks(const struct gs_core *core) {
     return core->start->awaits_only_clocks;
 }

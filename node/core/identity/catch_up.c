@@ -1,5 +1,6 @@
 #include "node/core/identity/catch_up.h"
 
+#include "node/core/closing/confirm.h"
 #include "node/core/closing/lease.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_import.h"
@@ -8,13 +9,12 @@
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/joining.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/sync.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
-#include "node/core/rules/rules.h"
-#include "node/core/show/erased_subjects.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/write/writers.h"
@@ -56,7 +56,8 @@ void gs_catch_up_begin(struct gs_core *core) {
     core->mode.catching_up = core->config.catch_up_timeout_ms > 0;
 }
 
-static bool was_heard(const struct gs_catch_up *catch_up, const gs_public_key *key) {
+static bool was_heard(const struct gs_core *core, const gs_public_key *key) {
+    const struct gs_catch_up *catch_up = core->catch_up;
     for (uint32_t i = 0; i < catch_up->heard_count; i++) {
         if (memcmp(&catch_up->heard[i], key, sizeof *key) == 0) {
             return true;
@@ -77,6 +78,27 @@ static int raise_target(struct gs_core *core, const struct gs_vector *vector) {
     return 0;
 }
 
+/* False if the peer is no member, or lacks the earliest incarnation of this key that the log, the data directory or the
+ * machine has recorded. Such a peer has probably lost its store too. */
+static bool has_history(const struct gs_core *core, const struct gs_peer_state *peer) {
+    const struct gs_core_config *config = &core->config;
+    const struct gs_trust_entry *member = gs_trust_find_key(config->trust, &peer->key);
+    const bool is_numbered = config->has_numbered && config->numbered.stored.seq > 0;
+    const gs_incarnation *first = core->incarnation->has_first ? &core->incarnation->first
+                                  : core->mode.began_with_log  ? NULL /* the key is new */
+                                  : config->last_write.seq > 0 ? &config->last_write.first
+                                  : is_numbered                ? &config->numbered.incarnation
+                                                               : NULL;
+    if (member == NULL || !gs_stable_counts(core, member)) {
+        return false;
+    }
+    if (first == NULL) {
+        return peer->told.count > 0 || !core->mode.began_with_log;
+    }
+    const gs_origin origin = gs_origin_derive(&config->keys.public_key, first);
+    return gs_vector_seq(&peer->told, &origin) > 0;
+}
+
 int gs_catch_up_note_vector(struct gs_core *core, const struct gs_peer_state *peer) {
     struct gs_catch_up *catch_up = core->catch_up;
     bool is_empty = core->origins.applied.count == 0 && core->log.writer.count == 0;
@@ -85,10 +107,11 @@ int gs_catch_up_note_vector(struct gs_core *core, const struct gs_peer_state *pe
         (catch_up->heard_count == 0 || gs_bootstrap_is_active(core))) {
         gs_catch_up_begin(core);
     }
-    if (was_heard(catch_up, &peer->key) || catch_up->heard_count == GS_CORE_PEERS_MAX) {
+    if (was_heard(core, &peer->key) || catch_up->heard_count == GS_CORE_PEERS_MAX) {
         return 0;
     }
     catch_up->heard[catch_up->heard_count++] = peer->key;
+    catch_up->has_met_history = catch_up->has_met_history || has_history(core, peer);
     return core->mode.catching_up || core->mode.is_outdated ? raise_target(core, &peer->told) : 0;
 }
 
@@ -147,19 +170,13 @@ static struct missing find_missing(const struct gs_core *core) {
     return missing;
 }
 
+void gs_catch_up_note_doubt(struct gs_core *core, enum gs_doubt doubt) {
+    core->start->doubt = doubt > core->start->doubt ? doubt : core->start->doubt;
+}
+
 void gs_catch_up_note_restored(struct gs_core *core) {
     core->start->is_restored = true;
-}
-
-static int stop_at_subject(void *context, struct gs_slice id, gs_hlc cutoff) {
-    (void)context, (void)id, (void)cutoff;
-    return 1;
-}
-
-/* Release 0.4 promises that a restored region starts alone, so it waits only if erasures are to be expected. */
-static bool may_lack_erasures(const struct gs_core *core) {
-    return core->start->is_restored && (gs_rules_have_personal_types(core) || gs_numbered_has_erasures(core) ||
-                                        gs_core_visit_erased_subjects(core, NULL, stop_at_subject, NULL) != 0);
+    gs_catch_up_note_doubt(core, GS_DOUBT_REPLACED);
 }
 
 static int remove_restored_note(struct gs_core *core) {
@@ -176,10 +193,64 @@ static bool lacks_peer(const struct gs_core *core, bool is_in_doubt) {
     return needs;
 }
 
-bool gs_catch_up_needs_peer(const struct gs_core *core) {
-    return lacks_peer(core,
-                      may_lack_erasures(core) || gs_numbered_has_more_homes(core) ||
-                          (core->config.awaits_peer && (!core->start->is_witnessed || core->start->is_new_machine)));
+/* Counts the other regions that have a member's key for which `has`, unless it is NULL, returns true. A region has two
+ * such keys during a rotation. */
+static uint32_t count_regions(const struct gs_core *core, bool (*has)(const struct gs_core *, const gs_public_key *)) {
+    const struct gs_trust_entry *entries = core->config.trust->entries;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        bool counts = strcmp(entries[i].region, core->origins.self->region) != 0;
+        for (uint32_t j = 0; counts && j <= i; j++) {
+            const bool matches = strcmp(entries[j].region, entries[i].region) == 0 &&
+                                 gs_stable_counts(core, &entries[j]) && (has == NULL || has(core, &entries[j].key));
+            counts = matches == (j == i); /* only the region's first matching key counts */
+        }
+        count += counts ? 1 : 0;
+    }
+    return count;
+}
+
+static enum gs_doubt doubt_in_force(const struct gs_core *core) {
+    const bool applies = core->config.awaits_peer && core->mode.catching_up && !core->mode.retired;
+    return applies && core->origins.self != NULL ? core->start->doubt : GS_DOUBT_NONE;
+}
+
+enum gs_doubt gs_catch_up_needs_peer(const struct gs_core *core) {
+    const enum gs_doubt doubt = doubt_in_force(core);
+    if (doubt == GS_DOUBT_NONE || core->catch_up->has_met_history ||
+        count_regions(core, was_heard) == count_regions(core, NULL)) {
+        return GS_DOUBT_NONE;
+    }
+    const bool may_serve =
+        doubt == GS_DOUBT_REBOOTED && (count_regions(core, gs_joining_has_written) < 2 || gs_confirm_is_given(core));
+    return may_serve ? GS_DOUBT_NONE : doubt;
+}
+
+/* True if a linked peer that has not lost its store has none of the target's events that this node lacks. */
+static bool is_level_with_a_peer(const struct gs_core *core) {
+    const struct gs_vector *target = &core->catch_up->target;
+    bool is_level = false;
+    for (uint32_t i = 0; !is_level && i < core->peers.count; i++) {
+        const struct gs_peer_state *peer = &core->peers.list[i];
+        is_level = peer->told.count > 0 && has_history(core, peer);
+        for (uint32_t j = 0; is_level && j < target->count; j++) {
+            const gs_origin *id = &target->heads[j].origin;
+            is_level =
+                lesser(target->heads[j].seq, gs_vector_seq(&peer->told, id)) <= gs_vector_seq(&core->log.stored, id);
+        }
+    }
+    return is_level;
+}
+
+/* The note makes the wait outlast a restart, at which the witness may vouch for events of the new incarnation. */
+static int save_doubt(struct gs_core *core, enum gs_doubt doubt) {
+    struct gs_buffer note = {0};
+    if (core->start->noted_doubt == doubt) {
+        return 0;
+    }
+    core->start->noted_doubt = doubt;
+    gs_buffer_append(&note, &(uint8_t){(uint8_t)doubt}, doubt != GS_DOUBT_NONE ? 1 : 0);
+    return gs_update_note(&core->later, GS_NOTE_DOUBT, &note);
 }
 
 static int set_outdated(struct gs_core *core, bool is_outdated) {
@@ -241,7 +312,7 @@ static uint32_t count_awaited(struct gs_core *core) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *member = &core->config.trust->entries[i];
-        if (gs_stable_counts(core, member) && !was_heard(core->catch_up, &member->key)) {
+        if (gs_stable_counts(core, member) && !was_heard(core, &member->key)) {
             count += is_awaited(core, &member->key, may_connect) ? 1 : 0;
         }
     }
@@ -309,11 +380,19 @@ int gs_catch_up_step(struct gs_core *core) {
     struct gs_catch_up *catch_up = core->catch_up;
     struct gs_catch_up_stats *stats = &core->stats.catch_up;
     if (!core->mode.catching_up) {
+        core->start->doubt = GS_DOUBT_NONE;
+        if (save_doubt(core, GS_DOUBT_NONE) != 0) {
+            return GS_ENOMEM;
+        }
         if (core->mode.is_outdated && !lacks_peer(core, core->config.catch_up_timeout_ms > 0) &&
             find_missing(core).events == 0) {
             return set_outdated(core, false);
         }
         return core->start->is_restored ? remove_restored_note(core) : 0;
+    }
+    const enum gs_doubt awaited = gs_catch_up_needs_peer(core);
+    if (awaited != GS_DOUBT_NONE && save_doubt(core, awaited) != 0) {
+        return GS_ENOMEM;
     }
     catch_up->elapsed_ms += lesser(core->mono_ms - catch_up->step_mono_ms, STEP_GAP_MS);
     catch_up->step_mono_ms = core->mono_ms;
@@ -326,14 +405,11 @@ int gs_catch_up_step(struct gs_core *core) {
     stats->missing_events = missing.events;
     stats->awaited_peers = count_awaited(core);
     catch_up->round_events = missing.events > catch_up->round_events ? missing.events : catch_up->round_events;
-    if (core->mode.waiting_for_peers || stats->awaited_peers > 0 || (missing.events > 0 && !is_stalled)) {
+    if (core->mode.waiting_for_peers || stats->awaited_peers > 0 || (missing.events > 0 && !is_stalled) ||
+        awaited != GS_DOUBT_NONE) {
         return 0;
     }
-    if (gs_catch_up_needs_peer(core)) {
-        return 0;
-    }
-    if (missing.events > 0 && may_lack_erasures(core)) { /* the transfer has stalled, so wait for a peer again */
-        gs_catch_up_begin(core);
+    if (missing.events > 0 && doubt_in_force(core) == GS_DOUBT_REPLACED && !is_level_with_a_peer(core)) {
         return 0;
     }
     if (gs_left_behind_is_rejoining(core) && core->log.stored.count == 0) {
@@ -346,6 +422,7 @@ int gs_catch_up_step(struct gs_core *core) {
         }
     }
     *stats = (struct gs_catch_up_stats){.abandoned_events = missing.events};
+    core->start->doubt = GS_DOUBT_NONE;
     await_import(core);
     const bool may_lack_keys = core->start->is_restored || core->stats.store_went_back ||
                                gs_numbered_has_more_events(core) ||

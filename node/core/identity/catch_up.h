@@ -7,9 +7,8 @@
  * The node then imports the events that a fork resolution or a salvage took out of its log (forks/fork_import.h). They
  * become new events, so they would overwrite whatever a client had written before them.
  *
- * A node that has set its log aside waits until a peer connects. So does a node whose log may lack the types with
- * homes, because it would write aggregates that other regions own. So does a restored node with personal data,
- * because it would serve what has been erased since the backup. Every other wait is bounded:
+ * A node that has set its log aside waits until a peer connects. With config.awaits_peer, so does a node whose store
+ * may be outdated (gs_doubt). Every other wait is bounded:
  *   - A member has config.start_wait_ms to connect, and no time once the attempts to dial it have failed.
  *   - A member that was unreachable when the node stopped moments ago (absent.h) has almost no time to connect.
  *   - A member that has connected has config.start_wait_ms to send its vector, even if its link ends, as one of two
@@ -27,6 +26,18 @@
 /* `restore` leaves this note, and the end of the first catch-up removes it. */
 #define GS_NOTE_RESTORED "restored"
 #define GS_NOTE_OUTDATED "outdated" /* the node started alone, and has lost events or may be suspended */
+#define GS_NOTE_DOUBT "doubt"       /* the gs_doubt of a catch-up that has not ended, as one byte */
+
+/* Why a store may be outdated. The values are stored. */
+enum gs_doubt {
+    GS_DOUBT_NONE,
+    /* The disk is the region's own, but no witness confirms that. The node waits if two other regions have ever run,
+     * because those can have continued without it. An operator's confirmation (closing/confirm.h) ends the wait. */
+    GS_DOUBT_REBOOTED,
+    /* The store is empty, restored, copied or shortened. The node waits if there is another region, and it abandons a
+     * transfer only if it has all that one peer has. */
+    GS_DOUBT_REPLACED
+};
 
 struct gs_peer_state;
 
@@ -49,8 +60,12 @@ int gs_catch_up_admit(const struct gs_core *core, struct gs_command *command);
 uint64_t gs_catch_up_deadline(const struct gs_core *core);
 void gs_catch_up_close(struct gs_core *core);
 
-/* True while the catch-up waits, without a time limit, for a peer's homes or erasures. */
-bool gs_catch_up_needs_peer(const struct gs_core *core);
+/* Raises the doubt about the store. Call before the first gs_catch_up_begin. */
+void gs_catch_up_note_doubt(struct gs_core *core, enum gs_doubt doubt);
+/* Returns the reason why the catch-up waits for a peer without a time limit, or GS_DOUBT_NONE. */
+enum gs_doubt gs_catch_up_needs_peer(const struct gs_core *core);
+/* True from the time when the catch-up needs a peer because of GS_DOUBT_REBOOTED until its end. */
+bool gs_catch_up_has_waited_after_reboot(const struct gs_core *core);
 /* Call at recovery if the store has GS_NOTE_RESTORED. */
 void gs_catch_up_note_restored(struct gs_core *core);
 /* True in the last phase of the catch-up, in which the node imports the events that a fork resolution or a salvage

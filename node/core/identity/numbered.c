@@ -1,27 +1,16 @@
 #include "node/core/identity/numbered.h"
 
-#include "node/core/home/home.h"
 #include "node/core/identity/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
-#include "node/core/state/erasure.h"
 
 #include <string.h>
-
-bool gs_numbered_has_more_homes(const struct gs_core *core) {
-    return core->config.has_numbered && core->config.numbered.homes_progress > gs_homes_progress(core);
-}
 
 bool gs_numbered_has_more_events(const struct gs_core *core) {
     const gs_origin last = gs_origin_derive(&core->config.keys.public_key, &core->config.numbered.incarnation);
     return core->config.has_numbered && core->config.numbered.stored.seq > gs_vector_seq(&core->origins.applied, &last);
-}
-
-bool gs_numbered_has_erasures(const struct gs_core *core) {
-    return gs_erasures_exist(core) ||
-           (core->mode.catching_up && core->config.has_numbered && core->config.numbered.has_erasures);
 }
 
 bool gs_core_get_numbered(const struct gs_core *core, struct gs_numbered *ret_numbered) {
@@ -34,12 +23,7 @@ bool gs_core_get_numbered(const struct gs_core *core, struct gs_numbered *ret_nu
     }
     *ret_numbered = (struct gs_numbered){.incarnation = core->origins.self->incarnation,
                                          .right_step_ms = gs_clocks_confirmed_offset_ms(core)};
-    /* A restart during the catch-up must wait for a peer again. */
-    ret_numbered->homes_progress = core->mode.catching_up && gs_numbered_has_more_homes(core)
-                                       ? core->config.numbered.homes_progress
-                                       : gs_homes_progress(core);
     ret_numbered->first = core->incarnation->has_first ? core->incarnation->first : core->origins.self->incarnation;
-    ret_numbered->has_erasures = gs_numbered_has_erasures(core);
     ret_numbered->sealed.seq = sealed->seq;
     ret_numbered->sealed.hash = sealed->hash;
     if (stored != NULL) {

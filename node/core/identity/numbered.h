@@ -28,9 +28,7 @@ struct gs_numbered {
         uint64_t seq; /* 0: there is none */
         gs_hash hash;
     } displaced;
-    uint64_t homes_progress; /* gs_homes_progress, by which a start detects a log that lacks types with homes */
-    gs_incarnation first;    /* for gs_last_write; the record on tmpfs does not keep it */
-    bool has_erasures;       /* gs_numbered_has_erasures */
+    gs_incarnation first; /* for gs_last_write; the record on tmpfs does not keep it */
 };
 
 /* This node's last stored batch according to its data directory. A disk can be copied or lag behind, so unlike
@@ -51,10 +49,7 @@ bool gs_core_get_numbered(const struct gs_core *core, struct gs_numbered *ret_nu
 /* True if this node's last batch in the recovered log is one of the two that the previous run saved in `numbered`. No
  * peer can then have a later event of this incarnation. */
 bool gs_numbered_vouches(const struct gs_core *core, const struct gs_numbered *numbered);
-/* True if the previous run on this machine knew of types with homes that the log does not show. */
-bool gs_numbered_has_more_homes(const struct gs_core *core);
-bool gs_numbered_has_more_events(const struct gs_core *core); /* … or stored events that the log lacks */
-/* True if an aggregate is erased, or if the previous run on this machine had one and the catch-up has not ended. */
-bool gs_numbered_has_erasures(const struct gs_core *core);
+/* True if the previous run on this machine stored events that the log lacks. */
+bool gs_numbered_has_more_events(const struct gs_core *core);
 
 #endif

@@ -13,7 +13,8 @@ struct gs_start {
     /* The log is known to have all of this node's events without the response of every peer (evidence.h). */
     bool is_witnessed;
     bool asks_reachable;       /* the evidence may be outdated, so startup waits for the peers that it can reach */
-    bool is_new_machine;       /* only the database vouches, and the region has no standbys */
+    enum gs_doubt doubt;       /* applies until the first catch-up ends */
+    enum gs_doubt noted_doubt; /* the value of GS_NOTE_DOUBT in the store */
     bool is_restored;          /* see GS_NOTE_RESTORED */
     bool awaits_only_clocks;   /* the node has no log of its own, so it waits only for the peers' clocks */
     bool yields_to_rival;      /* see gs_start_yield_to_rival */
@@ -36,6 +37,7 @@ struct gs_catch_up {
     struct gs_vector untrusted;             /* the origins in `target` whose keys this node does not trust */
     gs_public_key heard[GS_CORE_PEERS_MAX]; /* the peers whose version vectors were merged into `target` */
     uint32_t heard_count;
+    bool has_met_history; /* one of these peers is a member that has not visibly lost its store */
     struct gs_first_link arrivals[GS_CORE_PEERS_MAX];
     uint32_t arrival_count;
     uint32_t unreachable;    /* the number of peer addresses that could not be dialed (gs_core_set_unreachable) */

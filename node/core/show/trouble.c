@@ -277,13 +277,20 @@ static void add_catching_up(struct list *list) {
                "respond: %u)",
                (unsigned long long)stats->missing_events, (unsigned)stats->awaited_peers);
         REMEDY(trouble, "wait: the region becomes ready when it has the events, or when the transfer has made no "
-                        "progress for GS_CATCH_UP_TIMEOUT");
+                        "progress for GS_CATCH_UP_TIMEOUT; an empty or restored store gives up only if that is 0");
     }
-    if (trouble != NULL && gs_catch_up_needs_peer(list->core)) {
-        DETAIL(trouble, "this region's store may be empty or outdated, so it serves no state until a peer connects");
-        REMEDY(trouble, "connect it to another region; in a restore drill, or if all others are lost, restart it with "
-                        "GS_CATCH_UP_TIMEOUT=0");
+    const enum gs_doubt doubt = trouble != NULL ? gs_catch_up_needs_peer(list->core) : GS_DOUBT_NONE;
+    if (doubt == GS_DOUBT_NONE) {
+        return;
     }
+    const bool is_confirmable = list->core->mode.waiting_for_peers || gs_confirm_awaited(list->core) != NULL;
+    DETAIL(trouble, "%s, so it serves no state until a peer connects that has not lost its own store",
+           doubt == GS_DOUBT_REBOOTED ? "this region has rebooted, and the others may have continued without it"
+                                      : "this region's store is empty, restored or not known to be its latest");
+    REMEDY(trouble, "start or connect another region; %s",
+           doubt == GS_DOUBT_REBOOTED && is_confirmable
+               ? "if all others are down, and the disk is not a copy or snapshot, run globalstate confirm-disk"
+               : "in a restore drill, or if all others are lost, restart this one with GS_CATCH_UP_TIMEOUT=0");
 }
 
 static void add_clock_doubt(struct list *list) {
@@ -316,7 +323,7 @@ static void add_clock_doubt(struct list *list) {
 }
 
 static void add_unconfirmed(struct list *list) {
-    const char *awaited = gs_confirm_awaited(list->core);
+    const char *awaited = list->core->mode.catching_up ? NULL : gs_confirm_awaited(list->core);
     struct gs_trouble *trouble = awaited != NULL ? add(list, "disk_unconfirmed", "") : NULL;
     if (trouble != NULL) {
         trouble->patience_ms = UNCONFIRMED_MS;

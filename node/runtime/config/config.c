@@ -189,8 +189,8 @@ static const struct {
     [STANDBY] = {"GS_STANDBY", "standby", "off",
                  "on: several processes share this region's key and PostgreSQL database, and one of them is active",
                  .section = "Failover"},
-    [AWAIT_PEER] = {"GS_AWAIT_PEER", "await-peer", "off",
-                    "on: with an empty or restored store, and after a reboot, serve no state until a peer connects"},
+    [AWAIT_PEER] = {"GS_AWAIT_PEER", "await-peer", "on",
+                    "off: a node whose store may be outdated serves it without waiting for a peer"},
     [SUSPEND_AFTER] = {"GS_SUSPEND_AFTER", "suspend-after", "0",
                        "milliseconds without contact, or without the ability to write, after which the other regions "
                        "suspend this one, which stops using its homes before then; at least 5000, or 0: never",
@@ -259,7 +259,7 @@ static const struct {
                    "off: postpone the detection of violations across regions, for example if a check crashes the node"},
     [CATCH_UP_TIMEOUT] = {"GS_CATCH_UP_TIMEOUT", "catch-up-timeout", "10000",
                           "milliseconds without progress after which a starting node stops waiting for its peers' "
-                          "events; 0: it does not wait",
+                          "events, unless its store is empty or restored; 0: it never waits",
                           .least = 0, .most = 3600000},
     [HTTP_THREADS] = {"GS_HTTP_THREADS", "http-threads", "256",
                       "maximum number of HTTP requests in progress; further requests wait", .least = 4, .most = 16384,
@@ -737,8 +737,7 @@ static bool lacks_token_keys(const char *values[SETTING_COUNT]) {
 
 /* Returns the name of a given setting that rules out a single region, or NULL. */
 static const char *find_cluster_setting(const char *values[SETTING_COUNT]) {
-    static const enum setting list[] = {REGION, KEY_FILE, TRUST_FILE, SEEDS,     CLUSTER,
-                                        SHARD,  SPLIT,    TIMELINE,   AWAIT_PEER};
+    static const enum setting list[] = {REGION, KEY_FILE, TRUST_FILE, SEEDS, CLUSTER, SHARD, SPLIT, TIMELINE};
     for (size_t i = 0; i < sizeof list / sizeof list[0]; i++) {
         if (is_given(values, list[i]) && is_set(values, list[i])) {
             return settings[list[i]].name;

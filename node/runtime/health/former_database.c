@@ -15,15 +15,9 @@ static bool has_file(const char *data_dir, const char *name) {
     return access(path, F_OK) == 0;
 }
 
-static void write_note(const char *data_dir) {
-    if (!has_file(data_dir, NOTE ".note")) {
-        (void)gs_notes_put(data_dir, NOTE, gs_slice_make("\1", 1));
-    }
-}
-
 void gs_former_database_record(const char *data_dir, const char *url) {
-    if (gs_store_engine_of(url, NULL)->is_server) {
-        write_note(data_dir);
+    if (gs_store_engine_of(url, NULL)->is_server && !has_file(data_dir, NOTE ".note")) {
+        (void)gs_notes_put(data_dir, NOTE, gs_slice_make("\1", 1));
     }
 }
 
@@ -33,8 +27,5 @@ bool gs_former_database_find(const char *data_dir) {
     const char *audit_file = gs_store_engine_of(GS_STORE_DEFAULT_PREFIX, NULL)->audit_file;
     const bool is_implied = has_file(data_dir, "notes/self.note") && !has_file(data_dir, GS_STORE_DEFAULT_FILE) &&
                             !has_file(data_dir, audit_file) && !has_file(data_dir, "last-write");
-    if (is_implied) {
-        write_note(data_dir);
-    }
     return is_implied || has_file(data_dir, NOTE ".note");
 }

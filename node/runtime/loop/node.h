@@ -49,7 +49,6 @@ struct gs_node_config {
     uint32_t seed_count;
     bool accepts_lost_keys; /* a start may lack idempotency keys that no seed can supply */
     bool are_timers_off, is_detection_off;
-    bool has_lost_database_url; /* see node/runtime/health/former_database.h */
     /* The timer that has crashed the previous run, or NULL. Borrowed. */
     const struct gs_timer_identity *crashed_timer;
     size_t cache_bytes;    /* of states and views in memory */

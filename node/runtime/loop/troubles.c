@@ -50,14 +50,6 @@ static struct gs_trouble *add(struct looking *looking, const char *code, const c
 }
 
 static void add_switches(struct looking *looking) {
-    if (looking->node->config.has_lost_database_url) {
-        struct gs_trouble *trouble = add(looking, "database_url_missing", "");
-        DETAIL(trouble, "DATABASE_URL is not set, so this region runs on SQLite, but its data directory was used with "
-                        "PostgreSQL; the data and history in that database are not in use");
-        REMEDY(trouble,
-               "restart the node with the DATABASE_URL of PostgreSQL once the other regions have its latest writes. To "
-               "stay on SQLite, delete database-server.note in the data directory, and restart the node");
-    }
     if (looking->node->config.are_timers_off) {
         struct gs_trouble *trouble = add(looking, "timers_off", "");
         DETAIL(trouble,
@@ -256,7 +248,7 @@ static void add_joining(struct looking *looking, const struct gs_node_status *st
         trouble->patience_ms = JOIN_MS;
         DETAIL(trouble, "this region is empty and has not joined the cluster yet");
         REMEDY(trouble, "the region becomes ready when it has caught up with its peers; if no peer connects, check "
-                        "GS_SEEDS, the trust files and the network. To start a new cluster, write to this region");
+                        "GS_SEEDS, the trust files and the network");
     }
 }
 

@@ -20,9 +20,7 @@ enum {
     END_SIZE = 8 + GS_HASH_SIZE, /* a sequence number in native byte order, and a hash */
     SUM_SIZE = 16,               /* the checksum of all preceding bytes */
     SUM_AT = HEAD_SIZE + GS_INCARNATION_SIZE + 8 + 2 * END_SIZE,
-    PROGRESS_AT = SUM_AT + SUM_SIZE, /* a file of release 0.4 ends here */
-    ERASURES_AT = PROGRESS_AT + 8,
-    DISPLACED_AT = ERASURES_AT + 1, /* a file of release 0.7 ends here */
+    DISPLACED_AT = SUM_AT + SUM_SIZE + 9, /* after unused bytes; a file of release 0.7 or earlier ends before it */
     FILE_SIZE = DISPLACED_AT + GS_INCARNATION_SIZE + END_SIZE,
     PATH_SIZE = 4096,
     NAME_BYTES = 8 /* the bytes of the key that name the file */
@@ -100,7 +98,7 @@ static const char *open_file(const char *folder, const gs_public_key *key, struc
 static void read_note(struct gs_last_run *last_run) {
     uint8_t found[FILE_SIZE] = {0};
     uint8_t sum[SUM_SIZE];
-    if (pread(last_run->file, found, sizeof found, 0) < PROGRESS_AT) {
+    if (pread(last_run->file, found, sizeof found, 0) < SUM_AT + SUM_SIZE) {
         return;
     }
     sum_up(found, sum);
@@ -112,8 +110,6 @@ static void read_note(struct gs_last_run *last_run) {
         at = take(at, numbered->stored.hash.bytes, GS_HASH_SIZE);
         at = take(at, &numbered->sealed.seq, sizeof numbered->sealed.seq);
         (void)take(at, numbered->sealed.hash.bytes, GS_HASH_SIZE);
-        (void)take(found + PROGRESS_AT, &numbered->homes_progress, sizeof numbered->homes_progress);
-        numbered->has_erasures = found[ERASURES_AT] != 0;
         at = take(found + DISPLACED_AT, numbered->displaced.incarnation.bytes, GS_INCARNATION_SIZE);
         at = take(at, &numbered->displaced.seq, sizeof numbered->displaced.seq);
         (void)take(at, numbered->displaced.hash.bytes, GS_HASH_SIZE);
@@ -166,8 +162,7 @@ const struct gs_numbered *gs_last_run_read(const struct gs_last_run *last_run) {
 static bool is_noted(const struct gs_last_run *last_run, const struct gs_numbered *numbered) {
     const struct gs_numbered *noted = &last_run->numbered;
     return last_run->present && noted->stored.seq == numbered->stored.seq &&
-           noted->sealed.seq == numbered->sealed.seq && noted->homes_progress == numbered->homes_progress &&
-           noted->has_erasures == numbered->has_erasures &&
+           noted->sealed.seq == numbered->sealed.seq &&
            memcmp(noted->incarnation.bytes, numbered->incarnation.bytes, GS_INCARNATION_SIZE) == 0 &&
            memcmp(noted->sealed.hash.bytes, numbered->sealed.hash.bytes, GS_HASH_SIZE) == 0;
 }
@@ -193,8 +188,6 @@ void gs_last_run_write(struct gs_last_run *last_run, const struct gs_numbered *n
     at = put(at, &numbered->sealed.seq, sizeof numbered->sealed.seq);
     at = put(at, numbered->sealed.hash.bytes, GS_HASH_SIZE);
     sum_up(last_run->bytes, at);
-    (void)put(at + SUM_SIZE, &numbered->homes_progress, sizeof numbered->homes_progress);
-    last_run->bytes[ERASURES_AT] = numbered->has_erasures;
     /* A single call writes either all or nothing if the process is killed. */
     if (pwrite(last_run->file, last_run->bytes, sizeof last_run->bytes, 0) != (ssize_t)sizeof last_run->bytes) {
         gs_last_run_erase(last_run);

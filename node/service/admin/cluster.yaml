@@ -20,9 +20,9 @@
     summary: Confirm the disk is current
     description: |
       Use this request when `GET /health` reports `disk_unconfirmed`, which means that the node started after a reboot
-      while another region was unreachable. The request confirms that the disk holds everything that this region wrote.
-      The node then takes over the rights and homes of its previous incarnation without waiting for the unreachable
-      region. Repeat the request until `done` is true.
+      while another region was unreachable, or names it as the remedy of `catching_up`. The request confirms that the
+      disk holds everything that this region wrote. The node then serves, and takes over the rights and homes of its
+      previous incarnation without waiting for the unreachable regions. Repeat the request until `done` is true.
 
       Confirm only the disk on which the region last ran. If the disk is an older copy, rights can be spent twice.
     responses:

@@ -38,7 +38,7 @@ static const struct {
     {"GS_FENCE_AFTER", "a region with 0 or a longer time keeps selling while it is cut off, and loses those writes"},
     {"GS_RETENTION", "the regions return different histories, and a rollback works in only some of them"},
     {"GS_AUDIT_DAYS", "the regions' audit logs cover different periods"},
-    {"GS_AWAIT_PEER", "a region without it can serve outdated state after a restore or a reboot"},
+    {"GS_AWAIT_PEER", "a region with `off` can serve outdated state after a restore or a reboot"},
     {"GS_MAX_SKEW", "some regions quarantine events that others apply"},
     {"GS_JWT_AUDIENCE", "a token that one region accepts can get 401 in another"},
     {"GS_JWT_ISSUER", "a token that one region accepts can get 401 in another"},

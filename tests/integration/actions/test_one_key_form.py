@@ -54,7 +54,7 @@ class Declaration(unittest.TestCase):
     def setUpClass(cls) -> None:
         cluster = cls.enterClassContext(Cluster(PROGRAM, regions=[EU, AP], start=False))
         cls.node = cluster[EU]  # The other region never starts, which must not block the declaration.
-        cls.node.start()
+        cls.node.start_alone()
 
     def run_declared(self, body: str, **members: Any) -> Any:
         return call(self.node, define(self.node, body, oneKeyForm=True, **members))

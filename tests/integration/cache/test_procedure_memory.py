@@ -42,7 +42,7 @@ class ProcedureMemory(unittest.TestCase):
                                                     GS_MEMORY_BYTES=str(BUDGET), GS_L1_BYTES=str(CACHE),
                                                     GS_QUEUE_TARGET="0"))
         cls.eu = cls.cluster[EU]
-        cls.eu.start()
+        cls.eu.start_alone()
         for first in range(0, PAGES, 10):
             cls.write({f"{number}": {"op": "set", "path": "/text", "value": text_of(number)}
                        for number in range(first, first + 10)})

@@ -103,7 +103,7 @@ class Commands(Cli):
 
     def test_token(self):
         self.node.extra["GS_SEEDS"] = ""
-        self.node.start()
+        self.node.start_alone()
         self.cluster.write(self.path("secret"), SECRET + "\n")
         done = self.run_program("token", "--secret-file", self.path("secret"), "--subject", "s", "--days", "2",
                                 "--scopes", "state:read", "--aggregate", "player/*")
@@ -315,7 +315,7 @@ class Settings(Cli):
                 done = self.serve()
                 self.one_line(done, 1, str(port), word)
         self.node.extra["GS_SEEDS"] = ""
-        self.node.start()  # and nothing was left behind by the attempts
+        self.node.start_alone()  # and nothing was left behind by the attempts
         self.assertEqual(self.node.call("PATCH", "/state/t/x", WRITE).status, 200)
 
     def test_failed_start_with_retention(self):
@@ -329,12 +329,12 @@ class Settings(Cli):
 
     def test_second_process_on_one_store(self):
         self.node.extra["GS_SEEDS"] = ""
-        self.node.start()
+        self.node.start_alone()
         done = self.serve(SERVER_ADDR="127.0.0.1:0", GOSSIP_ADDR="127.0.0.1:0")
         self.one_line(done, 1, "globalstate.db", "in use", str(self.node.process.pid))
         self.assertEqual(self.node.call("PATCH", "/state/t/x", WRITE).status, 200)
         self.node.kill()  # a lock that its holder left is none
-        self.node.start()
+        self.node.start_alone()
         self.assertEqual(self.node.state("t/x"), {"n": 1})
 
     def test_flags_override(self):
@@ -384,7 +384,7 @@ class Life(Cli):
     def test_stop_under_load(self):
         """Every answered write is there afterwards; requests in flight are answered or cut, none hangs."""
         self.node.extra["GS_SEEDS"] = ""
-        self.node.start()
+        self.node.start_alone()
         acked, ending = [0] * 8, threading.Event()
 
         def write(slot):
@@ -410,7 +410,7 @@ class Life(Cli):
         for thread in threads:
             thread.join(15)
             self.assertFalse(thread.is_alive())
-        self.node.start()
+        self.node.start_alone()
         shown = self.node.state("t/x")["n"]
         self.assertGreater(sum(acked), 10)
         self.assertTrue(sum(acked) <= shown <= sum(acked) + len(acked), (shown, acked))
@@ -423,7 +423,8 @@ class Life(Cli):
         full = self.path("trust-all")
         self.cluster.write(full, everyone)
         self.cluster["us-east"].extra["GS_TRUST_FILE"] = full
-        self.cluster.start()
+        self.node.start()
+        self.cluster["us-east"].start_alone()
         wait_for("a rejected handshake",
                  lambda: self.node.call("GET", "/health").json["checks"]["gossip"]["handshakesFailed"] > 0)
         self.assertEqual(self.node.status()["peers"], [])
@@ -450,7 +451,7 @@ class Life(Cli):
     def test_auth_off(self):
         """Loopback without tokens; a foreign Host is refused, and so is a body that a web form could send."""
         self.node.extra.update(GS_AUTH="off", JWT_SECRET=None, GS_SEEDS="")
-        self.node.start()
+        self.node.start_alone()
         self.assertEqual(self.node.call("PATCH", "/state/t/x", WRITE, bearer="").status, 200)
         foreign = self.node.call("GET", "/state/t/x", headers={"Host": "evil.example"}, bearer="")
         self.assertIn(foreign.status, (400, 403, 421), foreign)
@@ -463,13 +464,13 @@ class Life(Cli):
         tasks = lambda: os.listdir(f"/proc/{self.node.process.pid}/task")
         policies = lambda: [os.sched_getscheduler(int(task)) for task in tasks()]
         self.node.extra.update(GS_SEEDS="")
-        self.node.start()
+        self.node.start_alone()
         self.assertNotIn(os.SCHED_RR, policies())
         self.node.stop()
         if os.geteuid() != 0:
             self.skipTest("real-time scheduling needs root")
         self.node.extra.update(GS_SCHEDULING="realtime")
-        self.node.start()
+        self.node.start_alone()
         self.assertEqual(self.node.call("PATCH", "/state/t/x", WRITE).status, 200)
         self.assertGreaterEqual(policies().count(os.SCHED_RR), 24 + 2)
         self.assertNotIn(os.SCHED_BATCH, policies())
@@ -477,7 +478,7 @@ class Life(Cli):
     def test_background_jobs_yield_to_requests(self):
         """The threads that maintain indexes and the audit log do not inherit the node's raised priority."""
         self.node.extra.update(GS_SEEDS="")
-        self.node.start()
+        self.node.start_alone()
         pid = self.node.process.pid
         if os.getpriority(os.PRIO_PROCESS, pid) >= 0:
             self.skipTest("a raised priority needs root")
@@ -497,7 +498,7 @@ class Life(Cli):
     def test_nobody_listens_where_seeds_point(self):
         """A node alone serves; its health says so, and that its Redis is away."""
         self.node.extra["REDIS_URL"] = f"redis://127.0.0.1:{free_port()}"
-        self.node.start()
+        self.node.start_alone()
         wait_for("the failed connection is published",
                  lambda: self.node.call("GET", "/health").json["checks"]["cache"]["status"] == "degraded")
         health = self.node.call("GET", "/health", bearer="").json

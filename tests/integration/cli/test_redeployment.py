@@ -157,7 +157,7 @@ class Values(unittest.TestCase):
         self.node.extra.update(NO_FILES, GS_KEY=self.key, GS_TRUST=",".join(self.lines), GS_START_WAIT="0")
 
     def test_a_region_of_a_cluster_takes_what_platforms_make_of_a_file(self) -> None:
-        self.cluster["us"].start()
+        self.cluster["us"].start_alone()
         self.cluster["us"].write("player/ada", increment("/gold"))
         for form in ("{},{}", "{}; {};", "{}\\n{}\\n", "# keys, all of them\r\n{}\r\n {}\r\n"):
             self.node.extra["GS_TRUST"] = form.format(*self.lines)
@@ -174,7 +174,7 @@ class Values(unittest.TestCase):
         self.lines[1] = "main" + self.lines[1][len("eu"):]
         self.node.extra["GS_TRUST"] = ",".join(self.lines)
         self.cluster.write(self.cluster.trust_file, "\n".join(self.lines))
-        self.node.start()
+        self.node.start_alone()
         self.node.write("player/ada", increment("/gold"))
         self.cluster["us"].start()
         self.cluster["us"].write("player/ada", increment("/gold"))

@@ -129,20 +129,21 @@ class SingleRegion(unittest.TestCase):
         self.earn(100)
         self.key.unlink()
         self.trust.write_text(self.trust.read_text() + self.node.trust_line + "\n")
-        self.node.extra.update(zip(IDENTITY, ("first", self.node.key_file, str(self.trust))))
+        self.node.extra.update(zip(IDENTITY, ("first", self.node.key_file, str(self.trust))), GS_CATCH_UP_TIMEOUT="0")
         self.node.start()
         self.command("retire", "main", "--stopped", "--url", f"http://127.0.0.1:{self.node.http_port}",
                      "--token-file", self.cluster.token_file)
         self.node.stop()
+        del self.node.extra["GS_CATCH_UP_TIMEOUT"]
         self.earn(200)
 
     def test_a_cluster_setting_needs_an_identity(self) -> None:
         enough = {"DATABASE_URL": self.cluster.extra["DATABASE_URL"], "JWT_SECRET": SECRET}
         for name, value in {**dict.fromkeys((*IDENTITY, "GS_CLUSTER", "GS_SPLIT", "GS_TIMELINE"), "x"),
-                            "GS_SEEDS": "127.0.0.1:1", "GS_SHARD": "0/2", "GS_AWAIT_PEER": "on",
-                            "GS_AUTH": "off"}.items():
+                            "GS_SEEDS": "127.0.0.1:1", "GS_SHARD": "0/2", "GS_AUTH": "off"}.items():
             self.assertIn(f"cannot have {name}", self.refusal(**enough, **{name: value}))
         self.assertFalse(self.data.exists())
+        self.node.extra["GS_AWAIT_PEER"] = "on"
         self.earn(100)
         advice = self.refusal(**enough, GS_CLUSTER="globalstate")
         self.node.extra.update(re.findall(r"(GS_\w+)=(\S*\w)", advice), GS_CLUSTER="globalstate")

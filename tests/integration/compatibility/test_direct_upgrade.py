@@ -65,7 +65,7 @@ class DirectUpgrade(unittest.TestCase):
         gifts = cluster.expected[first.region]["/state/player/ada"]["body"]["state"]["gifts"]
         network.isolate(second.region)  # Both regions then create the same players before they meet.
         for node in (first, second):
-            node.start()
+            node.start_alone()
             self.define_schemas(node)
             if node is first:
                 self.use_features(node)

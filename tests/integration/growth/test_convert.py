@@ -124,10 +124,10 @@ class Conversion(unittest.TestCase):
     def test_a_region_moves_while_another_serves(self):
         self.begin((EU, US), start=False, GS_START_WAIT="100")
         eu, us = self.cluster
-        us.start()
+        us.start_alone()
         us.write("hero/ada", assign("/name", "us"))
         us.stop()
-        eu.start()
+        eu.start_alone()
         eu.write("hero/ada", assign("/name", "eu"))
         us.start()
         self.cluster.wait_linked()
@@ -173,7 +173,7 @@ class Conversion(unittest.TestCase):
     def test_a_log_that_begins_at_a_snapshot(self):
         self.begin((EU, US), start=False, GS_BOOTSTRAP_EVENTS="100", GS_START_WAIT="100")
         eu, us = self.cluster
-        us.start()
+        us.start_alone()
         for first in (0, 500, 1000) * 6:
             succeed(us.call("POST", "/events", events("hero", range(first, first + 500))))
         eu.start()

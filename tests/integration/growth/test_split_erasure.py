@@ -99,7 +99,7 @@ class Erasure(unittest.TestCase):
             shard, _ = split(cluster, 2, start=False)
 
             for node in shard:  # each region completes the removal before the other region's write arrives
-                node.start()
+                node.start_alone()
                 self.assertEqual(self.shown(node), {GONE, LATE, STAYS} | ({EARLY} if node.region == US else set()))
                 self.assertEqual(node.call("GET", f"/state/hero/{LATE}/erase").status, 404)
                 self.erase(node, LATE)

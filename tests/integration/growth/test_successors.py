@@ -69,7 +69,7 @@ class Case(unittest.TestCase):
         def is_reported():
             return words in node.log().replace("\\", "") and any(
                 problem["code"] == "split_mismatch" and words in problem["detail"]
-                for problem in health(node)["problems"])
+                for problem in health(node).get("problems", []))
         wait_for_progress(lambda: f"{words}: {node.log()[-2000:]}", is_reported, 60)
 
     def wait_healthy(self, *nodes):
@@ -224,7 +224,7 @@ class OneRegion(Case):
 class Regions(Case):
     def test_an_empty_region_joins(self):
         """It fetches the log. In test_foreign_states.py, a region joins with a snapshot."""
-        eu, us = self.cluster(EU, US)
+        eu, us = self.cluster(EU, US, GS_AWAIT_PEER="off")
         us.stop()
         split_in_place(eu, "1/2")
         eu.start()
@@ -248,7 +248,11 @@ class Regions(Case):
         root = self.cluster(EU, US)
         eu, us = root
         split_in_place(eu, "1/2")
-        eu.start()
+        eu.start(wait=False)
+        self.wait_mismatch(eu, US + " was left out of the split first")
+        self.assertEqual(eu.patch(PLAYERS[1], ADD).status, 503)  # a region of another split is no peer
+        eu.stop()
+        eu.start_alone()
         self.wait_mismatch(eu, US + " was left out of the split first")
         self.wait_mismatch(us, "this region was left out of the split first")
         for node in root:
@@ -261,7 +265,7 @@ class Regions(Case):
         self.wait_healthy(eu, us)
 
     def test_another_count_and_another_name(self):
-        root = self.cluster(EU, US)
+        root = self.cluster(EU, US, GS_AWAIT_PEER="off")
         eu, us = root
         splitting.stop(root)
         split_in_place(eu, "1/2")
@@ -289,7 +293,7 @@ class Regions(Case):
         odd.wait_converged()
         odd[US].stop()
         even[US].gossip_port, odd[US].gossip_port = odd[US].gossip_port, even[US].gossip_port
-        even[US].start()
+        even[US].start_alone()
         wait_for_progress("a dial of the old address", lambda: even[US].metric("gs_handshakes_failed_total") > 0, 60)
         self.assertNotIn("split_mismatch", odd[EU].log() + even[US].log())
         odd[US].start()

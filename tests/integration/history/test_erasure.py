@@ -232,8 +232,7 @@ class Erasure(unittest.TestCase):
 
     def test_regions_that_have_never_run_do_not_delay_an_erasure(self):
         with Cluster(PROGRAM, start=False) as cluster:
-            cluster[EU].start(wait=False)
-            cluster[EU].wait_ready()
+            cluster[EU].start_alone()
             answer = cluster[EU].call("POST", ADA + "/erase", {"reason": "x"}, {"Wait": "0"})
             self.assertEqual(answer.status, 200, answer)
 

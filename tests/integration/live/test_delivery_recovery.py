@@ -79,7 +79,7 @@ class Recovery(unittest.TestCase):
             shutil.rmtree(data)
             os.rename(backup, data)
 
-            node.start()
+            node.start_alone()
             # This request loads the subscription as it was in the backup.
             self.assertEqual(node.call("GET", SUBSCRIPTION).json["lag"]["events"], 1)
             peer.start()

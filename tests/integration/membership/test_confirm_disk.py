@@ -48,13 +48,13 @@ class ConfirmDisk(unittest.TestCase):
         wait_for("item/a has its home", lambda: use(self.eu, "a").status == 200)
         self.cluster.wait_converged()
 
-    def reboot(self):
+    def reboot(self, wait=True):
         if self.eu.alive():
             self.eu.stop()
         if self.server is not None:  # while it keeps running, its witness continues the incarnation
             self.server.restart()
         self.eu.extra["GS_WITNESS_DIR"] = tempfile.mkdtemp(dir=self.cluster.witness)
-        self.eu.start()
+        self.eu.start(wait)
 
     def confirm(self):
         return self.cluster.run("confirm-disk", "--url", f"http://127.0.0.1:{self.eu.http_port}",
@@ -174,14 +174,16 @@ class ConfirmDisk(unittest.TestCase):
         told.stop()
         shutil.rmtree(self.data)
         shutil.copytree(copy, self.data)
-        self.reboot()
-        self.assertEqual(buy(self.eu).json["code"], "insufficient_rights")
+        self.reboot(wait=False)
+        wait_for("it waits for a peer", lambda: "confirm-disk" in self.eu.log())
+        self.assertEqual(buy(self.eu).json["code"], "starting")
 
     def test_a_copy_that_a_region_shows_to_be_behind_cannot_be_confirmed(self):
         self.begin()
         self.eu.extra["GS_CLOSE_AFTER"] = "600000"
         self.put_back_an_older_copy(told=self.us)
         self.us.start()
+        self.eu.wait_ready()
         wait_for("the purchase is back", lambda: self.eu.state("player/ada") == {"gold": 0})
         self.check_refused()
 

@@ -81,7 +81,7 @@ class Heir(unittest.TestCase):
         """Starts the suspended region, which is cut off and has a new incarnation, and sends it two retries."""
         for _ in range(2):  # after the first write, the witness no longer shows what has happened
             self.lost.kill()
-            self.lost.start()
+            self.lost.start_alone()
             self.assertEqual(self.add(self.lost, "retried").json.get("code"), "draining")
             self.lost.write("plain/unnamed", increment("/n"))
         succeed(self.add(self.heir, "retried"))

@@ -103,7 +103,7 @@ class Identity(unittest.TestCase):
         for region in REGIONS:
             self.cluster[region].kill()
         self.put_back(EU, copy)
-        self.cluster[EU].start()
+        self.cluster[EU].start_alone()
         self.write(EU)
         self.cluster[US].start()
         self.cluster[AP].start()

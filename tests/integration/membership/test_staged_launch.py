@@ -104,7 +104,8 @@ class StagedLaunch(unittest.TestCase):
 
     def test_a_region_behind_a_partition_draws_nothing(self):
         self.network.isolate(AP)
-        start(*self.cluster)
+        start(self.eu, self.us)
+        self.ap.start_alone()
         declare(self.eu, self.us)
         declare(self.ap)
         self.check_starting_gold(self.eu, self.us)
@@ -120,7 +121,7 @@ class StagedLaunch(unittest.TestCase):
         self.assertEqual([self.ap.state(f"chest/{number}") for number in range(8)], [{"gold": 0}] * 8)
 
     def test_one_region_spends_at_once_and_warns(self):
-        start(self.eu)
+        self.eu.start_alone()
         declare(self.eu)
         self.assertEqual(spend(self.eu, "purse/ada", 30).json["state"], {"gold": 70})
         found = wait_for("the warning", lambda: warning(self.eu))
@@ -135,7 +136,7 @@ class StagedLaunch(unittest.TestCase):
     def test_half_of_the_regions_reject_an_action_that_needs_a_home(self):
         with open(self.cluster.trust_file, "a", encoding="utf-8") as trust:
             trust.write(create_key(self.cluster, "sa-east", self.cluster.directory + "/key") + "\n")
-        start(self.eu)
+        self.eu.start_alone()
         succeed(self.eu.call("PUT", "/schema/hero", {"writes": "home"}))
         source = action('ctx.change("hero", "ada", {{op = "increment", path = "/gold", by = 5}})')
         succeed(self.eu.call("PUT", "/actions/claim", {"source": source}))

@@ -253,8 +253,7 @@ class ByHand(Case):
     def test_a_key_that_has_never_joined(self) -> None:
         self.cluster = self.enterContext(Cluster(PROGRAM, regions=(*REGIONS, "idle"), start=False,
                                                  GS_SUSPEND_AFTER="5000"))
-        for region in REGIONS:
-            self.cluster[region].start()
+        self.cluster.start(*(self.cluster[region] for region in REGIONS))
         eu = self.cluster[EU]
         wait_for("the advice", lambda: condition(eu, "suspend_after_unused")["region"] == "idle")
         self.cluster[AP].kill()

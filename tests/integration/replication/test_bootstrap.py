@@ -137,7 +137,7 @@ class Bootstrap(unittest.TestCase):
 
     def test_the_index_is_built_from_the_transfer(self):
         """Only the chunks that were requested before the schema lack their indexed values."""
-        self.eu.start()
+        self.eu.start_alone()
         fields = {"/gold": {"type": "counter", "index": True}, "/tags": {"type": "set", "index": True}}
         self.assertEqual(self.eu.call("PUT", "/schema/player", {"fields": fields}).status, 200)
         for at in range(0, 20000, 1000):
@@ -188,7 +188,7 @@ class Bootstrap(unittest.TestCase):
 
     def test_the_stage_cannot_be_written(self):
         """The region retries, and serves no state meanwhile, even while the sender is down."""
-        self.eu.start()
+        self.eu.start_alone()
         events = [{"aggregateType": "player", "eventType": "t", "aggregateId": f"p{i % 20}",
                    "ops": [{"op": "increment", "path": "/gold", "by": 1}]} for i in range(1000)]
         for _ in range(4):

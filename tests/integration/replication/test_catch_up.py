@@ -187,7 +187,7 @@ class CatchUp(unittest.TestCase):
         play(self.eu)
         shutil.rmtree(self.data)
         self.network.cut(EU, US)
-        self.us.start()
+        self.us.start_alone()
         socket = self.enterContext(WebSocket(self.us.http_port))
         self.network.pause_after(EU, US, 50000)
         self.network.link(EU, US).is_cut = False
@@ -228,77 +228,40 @@ class CatchUp(unittest.TestCase):
         answer = self.us.patch("sword/a", assign("/owner", "bob"))  # is held until the other waits have ended
         self.assertEqual((answer.status, answer.json.get("code")), (503, "starting"))
 
-    def test_a_store_that_lacks_the_types_with_homes(self):
-        self.begin(GS_START_WAIT="100")
-        backup = os.path.join(self.cluster.directory, "backup")
-        self.assertEqual(self.cluster.run("backup", backup, "--data-dir", self.data).returncode, 0)
-        wait_for("the schema", lambda: self.eu.call("PUT", "/schema/sword", {"writes": "home"}).status == 200)
-        wait_for("the homes", lambda: self.eu.call("GET", "/state/sword/a/home").json.get("agreed"))
-        wait_for("a write", lambda: self.eu.patch("sword/a", assign("/owner", "ada")).status == 200)
-        self.cluster.wait_converged()
-        self.network.cut(EU, US)
-        self.us.kill()
-        shutil.rmtree(self.data)
-        self.assertEqual(self.cluster.run("restore", backup, "--data-dir", self.data, GS_REGION=US).returncode, 0)
-        self.check_waits_for_a_peer()
-        self.us.kill()
-        shutil.rmtree(self.data)
-        self.check_waits_for_a_peer()
-        self.us.kill()
-        self.us.extra.update(GS_WITNESS_DIR="off", GS_AWAIT_PEER="on")  # a new machine
-        self.check_waits_for_a_peer()
-        self.network.heal()
-        self.us.wait_ready()
-        self.assertEqual(self.us.state("sword/a"), {"owner": "ada"})
-
     def restore(self, backup):
         self.us.kill()
         shutil.rmtree(self.data)
         self.assertEqual(self.cluster.run("restore", backup, "--data-dir", self.data, GS_REGION=US).returncode, 0)
 
-    def test_a_restored_store_that_may_lack_erasures(self):
-        self.begin(GS_START_WAIT="100", GS_CATCH_UP_TIMEOUT="3000")
-        plain, personal = (os.path.join(self.cluster.directory, name) for name in ("plain", "personal"))
-        self.assertEqual(self.cluster.run("backup", plain, "--data-dir", self.data).returncode, 0)
-        wait_for("the schema", lambda: self.eu.call("PUT", "/schema/hero", {"personal": True}).status == 200)
+    def test_a_restored_store_does_not_abandon_a_transfer(self):
+        self.begin(GS_START_WAIT="100", GS_CATCH_UP_TIMEOUT="500")
+        backup = os.path.join(self.cluster.directory, "backup")
         self.eu.write("hero/h1", assign("/name", "Ada"))
         self.cluster.wait_converged()
-        self.assertEqual(self.cluster.run("backup", personal, "--data-dir", self.data).returncode, 0)
+        self.assertEqual(self.cluster.run("backup", backup, "--data-dir", self.data).returncode, 0)
         self.network.cut(EU, US)
         play(self.eu)
         self.assertEqual(self.eu.call("POST", "/state/hero/h1/erase", {"reason": "on request"}).status, 200)
-        self.restore(plain)
-        self.us.start()  # nothing indicates an erasure
-        self.restore(personal)
-        self.us.start(wait=False)
-        self.wait_needs_peer()
-        self.us.kill()
+        self.restore(backup)
         self.check_waits_for_a_peer()
         self.network.pause_after(EU, US, 50000)
         self.network.link(EU, US).is_cut = False
         self.wait_stuck(self.us)
-        self.wait_needs_peer()  # the transfer has timed out
+        time.sleep(2)  # longer than the timeout
         self.assertEqual(self.us.call("GET", "/state/hero/h1").status, 503)
         self.network.heal()
         self.us.wait_ready()
         self.assertEqual(self.us.call("GET", "/state/hero/h1").status, 410)
-        self.us.write("player/ada", assign("/level", 41))
-        self.network.cut(EU, US)
-        self.us.stop()
-        self.us.start()  # the restore is complete
-        self.restore(plain)
-        self.check_waits_for_a_peer()  # the last run had an erasure
 
     def test_a_restore_drill_is_told_the_way_out(self):
         self.begin(GS_START_WAIT="100")
         backup = os.path.join(self.cluster.directory, "drill")
-        wait_for("the schema", lambda: self.us.call("PUT", "/schema/hero", {"personal": True}).status == 200)
         self.us.write("hero/h1", assign("/name", "Ada"))
         self.assertEqual(self.cluster.run("backup", backup, "--data-dir", self.data).returncode, 0)
         self.network.cut(EU, US)
         self.restore(backup)
         self.us.start(wait=False)
-        way_out = "in a restore drill, or if all others are lost, restart it with GS_CATCH_UP_TIMEOUT=0"
+        way_out = "in a restore drill, or if all others are lost, restart this one with GS_CATCH_UP_TIMEOUT=0"
         wait_for("the log line", lambda: way_out in self.us.log())
         self.assertIn(way_out, str(standbys.health(self.us)))
         self.us.stop()
@@ -308,7 +271,7 @@ class CatchUp(unittest.TestCase):
 
     def test_a_peer_that_is_down_is_not_waited_for(self):
         with Cluster(PROGRAM, (EU, US), start=False, GS_START_WAIT=FOREVER) as cluster:
-            cluster[EU].start()
+            cluster[EU].start_alone()
             cluster[EU].write("player/ada", assign("/level", 1))
 
     def test_regions_that_start_together_get_each_others_events(self):

@@ -298,8 +298,8 @@ class Strangers(unittest.TestCase):
         cluster.write(cluster.trust_file, "".join(cluster[name].trust_line + "\n" for name in ("eu-west", "us-east")))
 
     def start(self, cluster):
-        for node in cluster:
-            node.start()
+        cluster.start(cluster["eu-west"], cluster["us-east"])
+        cluster["stranger"].start_alone()
 
     def test_key_that_is_not_trusted(self):
         cluster = self.open()

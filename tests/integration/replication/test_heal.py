@@ -160,7 +160,7 @@ class Heal(unittest.TestCase):
         self.assertEqual(self.salvage(node).stdout, shown.stdout)  # nothing was changed
         self.assertEqual(self.salvage(node, "--yes").returncode, 0)
         self.assertEqual(self.salvage(node).returncode, 0)
-        node.start()
+        node.start_alone()
         self.assertEqual(node.state("player/lone"), {"gold": 1, "hand": "wooden sword"})  # the second of three
         self.assertIn(US + "~", " ".join(node.status()["vector"]))  # numbers of its earlier life are not used again
         self.write(node, 2, hot="late")

@@ -106,7 +106,7 @@ class Replay(unittest.TestCase):
 
     def test_region_that_is_not_there(self):
         with Cluster(PROGRAM, regions=("eu-west", "us-east"), start=False) as cluster:
-            cluster["eu-west"].start()
+            cluster["eu-west"].start_alone()
             done = self.replay(cluster, "--limit", "10", timeout=60)
             self.assertEqual((done.returncode, done.stdout), (1, ""))
             self.assertEqual(len(done.stderr.strip().splitlines()), 1, done.stderr)

@@ -52,7 +52,7 @@ class Run:
         self.acked, self.pending, self.theirs = 0, None, 0
         self.deaths, self.missed = collections.Counter(), collections.Counter()
         self.checked = collections.Counter()  # versions of a kind
-        self.neighbour.start()
+        self.neighbour.start_alone()
 
     def close(self):
         self.cluster.close()

@@ -126,7 +126,7 @@ class Backup(unittest.TestCase):
                 said = json.loads(self.restore(node, backups[node.region], "--at", at, "--json", *options))
                 timeline = said["timeline"]
                 self.assertGreater(said["recordsDropped"], 0)
-                node.start()
+            cluster.start(cluster[EU], cluster[US])
             self.write(cluster[AP], "/bad")
             wait_for("the two are linked", lambda: cluster[EU].peer(US)["reach"] == "direct")
             time.sleep(2)

@@ -111,7 +111,8 @@ class OneVersion(Case):
         self.assertEqual(json.loads(self.run_command("backup", self.new_path(), "--json"))["timeline"], timeline)
 
     def test_standbys_start_from_the_backup_of_another_region(self):
-        self.cluster = self.enterContext(Cluster(PROGRAM, regions=("eu-west", "us-east"), start=False, GS_STANDBY="on"))
+        self.cluster = self.enterContext(Cluster(PROGRAM, regions=("eu-west", "us-east"), start=False, GS_STANDBY="on",
+                                                 GS_AWAIT_PEER="off"))  # only one region runs at a time
         self.node = self.cluster["eu-west"]
         self.url = self.node.extra["DATABASE_URL"] = self.server.create("original")
         self.node.start(wait=False)

@@ -7,7 +7,6 @@ The class `Previous` begins with the previous release.
 """
 import itertools
 import pathlib
-import re
 import sqlite3
 import sys
 import unittest
@@ -107,23 +106,21 @@ class Case(unittest.TestCase):
             self.assertTrue(self.buy())
         self.assertNotIn("keys_", self.switch("trial"))
 
-    def reports_lost_url(self, url: str | None) -> bool:
-        self.node.stop()
-        self.node.program, self.node.extra["DATABASE_URL"], logged = None, url, len(self.node.log())
-        self.node.start()
-        problems = self.node.call("GET", "/health").json["problems"]
-        found = [problem for problem in problems if problem["code"] == "database_url_missing"]
-        for problem in found:
-            self.assertRegex(problem["detail"], "DATABASE_URL.*PostgreSQL")
-            wait_for("the warning", lambda: re.search('"warn.*"database_url_missing"', self.node.log()[logged:]))
-        return bool(found)
-
     def check_lost_url(self) -> None:
-        database = self.node.extra["DATABASE_URL"]
-        urls = (None, None, database, f"sqlite:{self.data}/globalstate.db", None)
-        self.assertEqual([self.reports_lost_url(url) for url in urls], [True, True, False, False, True])
-        (self.data / "database-server.note").unlink()
-        self.assertFalse(self.reports_lost_url(None))
+        database, store = self.node.extra["DATABASE_URL"], self.data / "globalstate.db"
+        self.node.stop()
+        for path in self.data.glob("globalstate.db*"):
+            path.unlink()
+        self.node.program, self.node.extra["DATABASE_URL"] = None, None
+        for _ in range(2):
+            self.assertRegex(self.node.start_refused(), f"DATABASE_URL.*PostgreSQL.*set it to sqlite:{store}")
+        self.assertFalse(store.exists())
+        for url in (database, f"sqlite:{store}"):
+            self.node.extra["DATABASE_URL"] = url
+            self.node.start()
+            self.node.stop()
+        self.node.extra["DATABASE_URL"] = None
+        self.node.start_refused()
 
 
 class Current(Case):
@@ -183,9 +180,11 @@ class Current(Case):
 
     def test_a_lost_database_url(self) -> None:
         self.begin()
-        self.assertFalse(self.reports_lost_url(None), "another SQLite store")
         server = self.enterContext(Postgres())
-        self.assertFalse(self.reports_lost_url(server.url(user="postgres:hunter2")))
+        for url in (None, server.url(user="postgres:hunter2")):  # another SQLite store is no obstacle
+            self.node.stop()
+            self.node.extra["DATABASE_URL"] = url
+            self.node.start()
         self.check_lost_url()
         self.assertEqual(self.node.files_with(b"hunter2"), [])
 

@@ -68,7 +68,7 @@ class NewMachine(unittest.TestCase):
             return []
 
     def test_copied_and_outdated_stores_end_the_incarnation(self):
-        self.begin(2, GS_TIMELINE="second", GS_AWAIT_PEER="on")
+        self.begin(2, GS_TIMELINE="second")
         peer, node = self.cluster
         node.extra["GS_TIMELINE"] = None
         origins = [self.write()]

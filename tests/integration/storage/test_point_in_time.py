@@ -189,7 +189,7 @@ class Recovery(unittest.TestCase):
 
     def check_chain(self):
         """No backup lies between the start of a log and the target. The stopped region keeps retention before it."""
-        cluster = self.enterContext(Cluster(PROGRAM, (EU, US), start=False, GS_START_WAIT="100"))
+        cluster = self.enterContext(Cluster(PROGRAM, (EU, US), start=False, GS_START_WAIT="100", GS_AWAIT_PEER="off"))
         eu, us = cluster
         if self.server:
             self.new_database(eu)
@@ -259,7 +259,7 @@ class Recovery(unittest.TestCase):
 
     def test_two_regions_of_which_one_began_with_a_snapshot(self):
         cluster = self.enterContext(Cluster(PROGRAM, (EU, US), start=False, GS_BOOTSTRAP_EVENTS="100",
-                                            GS_START_WAIT="100"))
+                                            GS_START_WAIT="100", GS_AWAIT_PEER="off"))
         eu, us = cluster
 
         def write_everywhere(field):

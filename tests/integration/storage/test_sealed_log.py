@@ -158,7 +158,7 @@ class SealedLog(unittest.TestCase):
         self.assertIn(f"record {last}: the index does not match it", self.verify(status=1))
 
     def test_a_standby_a_snapshot_and_a_split(self):
-        self.begin((EU, US), rounds=1, GS_BOOTSTRAP_EVENTS="10")
+        self.begin((EU, US), rounds=1, GS_BOOTSTRAP_EVENTS="10", GS_AWAIT_PEER="off")
         self.node.extra.update(GS_STANDBY="on", GS_LEASE=LONG_LEASE)
         start_active(self.node)
         event = {"aggregateType": "guild", "aggregateId": "all", "eventType": "t", "ops": [increment("/n")]}

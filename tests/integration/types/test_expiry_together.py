@@ -341,8 +341,8 @@ class StagedLaunch(unittest.TestCase):
     def test_nothing_waits_for_a_region_that_has_never_started(self):
         cluster = self.enterContext(Cluster(PROGRAM, start=False, GS_ACK_INTERVAL="200", GS_START_WAIT="200"))
         eu, us, ap = cluster
+        cluster.start(eu, us)
         for node in eu, us:
-            node.start()
             node.write("hello/" + node.region, BID)
         self.assertEqual(eu.call("PUT", "/schema/sure", {"expiry": "confirmed"}).status, 200)
         cluster.wait_converged()

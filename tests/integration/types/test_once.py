@@ -56,7 +56,7 @@ class NewCluster(unittest.TestCase):
 
     def test_a_member_that_never_starts_does_not_stop_a_reward(self):
         with Cluster(PROGRAM, regions=("eu-west", "us-east"), start=False) as cluster:
-            cluster["eu-west"].start()
+            cluster["eu-west"].start_alone()
             for _ in range(2):
                 answer = cluster["eu-west"].call("PATCH", "/state/plain/a", {"ops": [CLAIM]})
                 self.assertEqual((answer.status, answer.json["state"]), (200, {"gold": 100}))

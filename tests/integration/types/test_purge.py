@@ -128,7 +128,7 @@ class Current(unittest.TestCase):
             node.stop()
         shutil.rmtree(data)
         os.rename(backup, data)
-        self.us.start()
+        self.us.start_alone()
         self.us.state(HERO)
         wait_for("the metric counts the hero", lambda: self.memory(self.us) > 20000)
         before = self.memory(self.us)
