@@ -29,6 +29,10 @@ foreach kind, seeds : {'chains': '100', 'clocks': '300', 'forks': '250', 'found'
 endforeach
 test('simulation-sharing', simulate, args: ['--homes', '--options', 'shipped,sharing', '--first', '1', '--seeds', '5'], suite: 'simulation', timeout: 300)
 test('simulation-await', simulate, args: ['--homes', '--options', 'shipped,await', '--first', '1', '--seeds', '10'], suite: 'simulation', timeout: 300)
+# A new key, a first event that was never stored, and an incarnation that no peer has must not prolong the wait.
+foreach kind, seed : {'chains': '5', 'forks': '1', 'snapshots': '10'}
+  test('simulation-await-' + kind, simulate, args: ['--' + kind, '--options', 'shipped,await', '--first', seed, '--seeds', '1'], suite: 'simulation', timeout: 120)
+endforeach
 test('simulation-database', simulate, args: ['--options', 'shipped,database', '--first', '1', '--seeds', '30'], suite: 'simulation', timeout: 300)
 
 # Each test of a single seed pins its options, so that it replays the same history when the draws change.

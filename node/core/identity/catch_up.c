@@ -215,10 +215,13 @@ static enum gs_doubt doubt_in_force(const struct gs_core *core) {
     return applies && core->origins.self != NULL ? core->start->doubt : GS_DOUBT_NONE;
 }
 
+static bool has_met_all(const struct gs_core *core) {
+    return count_regions(core, was_heard) == count_regions(core, NULL);
+}
+
 enum gs_doubt gs_catch_up_needs_peer(const struct gs_core *core) {
     const enum gs_doubt doubt = doubt_in_force(core);
-    if (doubt == GS_DOUBT_NONE || core->catch_up->has_met_history ||
-        count_regions(core, was_heard) == count_regions(core, NULL)) {
+    if (doubt == GS_DOUBT_NONE || core->catch_up->has_met_history || has_met_all(core)) {
         return GS_DOUBT_NONE;
     }
     const bool may_serve =
@@ -226,13 +229,13 @@ enum gs_doubt gs_catch_up_needs_peer(const struct gs_core *core) {
     return may_serve ? GS_DOUBT_NONE : doubt;
 }
 
-/* True if a linked peer that has not lost its store has none of the target's events that this node lacks. */
+/* True if a linked peer that would end the wait has events, but none of the target that this node lacks. */
 static bool is_level_with_a_peer(const struct gs_core *core) {
     const struct gs_vector *target = &core->catch_up->target;
     bool is_level = false;
     for (uint32_t i = 0; !is_level && i < core->peers.count; i++) {
         const struct gs_peer_state *peer = &core->peers.list[i];
-        is_level = peer->told.count > 0 && has_history(core, peer);
+        is_level = peer->told.count > 0 && (has_history(core, peer) || has_met_all(core));
         for (uint32_t j = 0; is_level && j < target->count; j++) {
             const gs_origin *id = &target->heads[j].origin;
             is_level =
