@@ -19,7 +19,6 @@ x-settings: &settings
   GS_TRUST_FILE: /secrets/trust
   JWT_SECRET_FILE: /secrets/jwt-secret
   PGPASSFILE: /secrets/pgpass
-  GS_SQL_LAYOUT: compact
   # After a reboot, a region keeps its writer id if the other regions start within this time.
   GS_START_WAIT: "15000"
 

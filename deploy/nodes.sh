@@ -124,7 +124,7 @@ node_start() {
     mkdir -p "$cluster/$node/data"
     rm -f "$cluster/$node/pid"
     if [[ $(cat "$cluster/store" 2>/dev/null) == postgres ]]; then
-        database=(GS_SQL_LAYOUT=compact "DATABASE_URL=$(postgres_url "${node%/[ab]}")")
+        database=("DATABASE_URL=$(postgres_url "${node%/[ab]}")")
     fi
     if [[ -f $cluster/redis ]]; then cache=("REDIS_URL=$(redis_url "$region")"); fi
     if has_standbys; then role=(GS_STANDBY=on); fi

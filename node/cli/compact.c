@@ -8,6 +8,10 @@
 
 #include <stdlib.h>
 
+static void name_loss(const char *text) {
+    gs_print_to(stderr, "globalstate compact: the conversion would lose the %s\n", text);
+}
+
 int gs_cli_compact(int argc, char **argv) {
     const char *url = NULL;
     bool is_confirmed = false;
@@ -34,7 +38,7 @@ int gs_cli_compact(int argc, char **argv) {
                                        "backup, and add --yes");
     }
     const struct gs_copy_progress progress = {.report = gs_progress_report, .context = &display};
-    if (engine->compact(gs_store_location(engine, url), &progress, &problem) != 0) {
+    if (engine->compact(gs_store_location(engine, url), &progress, name_loss, &problem) != 0) {
         gs_progress_interrupt(&display);
         return gs_cli_fail("compact", "%s", problem.detail);
     }

@@ -239,7 +239,7 @@ void gs_start_warn_of_settings(const struct gs_serve_config *config, const struc
         gs_log(GS_LOG_WARNING, "setting_unused",
                "the GS_JWKS_ settings are ignored, because neither JWT_JWKS_URL nor JWT_JWKS_FILE is set");
     }
-    if (config->has_default_store && strcmp(config->sql_layout, "compact") == 0) {
+    if (config->has_default_store && config->sql_layout != NULL) {
         gs_log(GS_LOG_WARNING, "setting_unused",
                "GS_SQL_LAYOUT is a setting for PostgreSQL, but DATABASE_URL is not set, so the region runs on SQLite");
     }

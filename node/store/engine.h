@@ -113,8 +113,9 @@ struct gs_store_engine {
     /* NULL (both) if the engine has only one layout (layout.h). Whether an open store has the compact one. */
     bool (*is_compact)(struct gs_store *store);
     /* Converts the existing store to the compact layout, or continues such a conversion. Has the errors of
-     * gs_store_open_existing. */
-    int (*compact)(const char *location, const struct gs_copy_progress *progress, struct gs_problem *problem);
+     * gs_store_open_existing, and GS_EINVAL after `name_loss` has received each object that it would lose. */
+    int (*compact)(const char *location, const struct gs_copy_progress *progress, void (*name_loss)(const char *text),
+                   struct gs_problem *problem);
 };
 
 /* The engine that `url` names. NULL if there is none; `problem`, which may be NULL, then lists the valid forms. */

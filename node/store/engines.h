@@ -59,7 +59,8 @@ int gs_postgres_check_url(const char *url, struct gs_problem *problem);
 int gs_postgres_measure(const char *url, struct gs_sizes *sizes);
 void gs_postgres_check_setup(struct gs_store *store, void (*warn)(const char *text));
 bool gs_postgres_is_compact(struct gs_store *store);
-int gs_postgres_compact(const char *url, const struct gs_copy_progress *progress, struct gs_problem *problem);
+int gs_postgres_compact(const char *url, const struct gs_copy_progress *progress, void (*name_loss)(const char *text),
+                        struct gs_problem *problem);
 
 int gs_postgres_open_books(const char *url, struct gs_books **ret_books);
 struct gs_state_table *gs_postgres_open_state_table(const char *url);

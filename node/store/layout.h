@@ -3,13 +3,18 @@
 #ifndef GS_NODE_STORE_LAYOUT_H
 #define GS_NODE_STORE_LAYOUT_H
 
+#include <stdbool.h>
+
 #define GS_LAYOUT_SETTING "GS_SQL_LAYOUT"
 
-/* Call this before any thread opens a store. `name` is borrowed for the life of the process; NULL or "" means "plain".
- * An unknown name makes the creation of a database fail. */
+/* Call this before any thread opens a store. `name` is borrowed for the life of the process; NULL or "" means the
+ * default, "compact". An unknown name makes the creation of a database fail. */
 void gs_layout_choose(const char *name);
 
 /* The chosen name, which is never NULL or empty. */
 const char *gs_layout_chosen(void);
+
+/* Whether a setting names another layout. The default contradicts none. */
+bool gs_layout_contradicts(const char *actual);
 
 #endif

@@ -69,6 +69,13 @@ compact_scripts = custom_target(
   command: [python, files('../../sql/embed.py'), 'compact', '@OUTPUT@', '@INPUT@'],
 )
 
+objects_query = custom_target(
+  'objects_query',
+  input: files('../../sql/objects/0001_describe.sql'),
+  output: 'objects_query.c',
+  command: [python, files('../../sql/embed.py'), 'objects', '@OUTPUT@', '@INPUT@'],
+)
+
 store_lib = static_library(
   'gs_store',
   files(
@@ -229,6 +236,7 @@ store_lib = static_library(
   sqlite_migrations,
   postgresql_migrations,
   compact_scripts,
+  objects_query,
   include_directories: root_include,
   dependencies: [base, system, model, gossip, crdt, sqlite, libpq, dependency('threads')],
 )

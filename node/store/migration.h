@@ -18,6 +18,9 @@ extern const size_t gs_postgresql_migration_count;
 /* The scripts that turn the newest schema of PostgreSQL into its compact layout. They have no version of their own. */
 extern const struct gs_migration gs_compact_migrations[];
 extern const size_t gs_compact_migration_count;
+/* One query, which describes the objects that those scripts drop. */
+extern const struct gs_migration gs_objects_migrations[];
+extern const size_t gs_objects_migration_count;
 
 /* The `field` of gs_store_open's problem if another session's lock has blocked a migration. The error is GS_ESTORE. */
 #define GS_MIGRATION_BLOCKED "migration"

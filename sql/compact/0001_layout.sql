@@ -2,14 +2,14 @@
 
 CREATE OR REPLACE FUNCTION layout() RETURNS text LANGUAGE sql STABLE AS $$ SELECT 'compact' $$;
 
--- A subscriber would take the removal of rows that move into segments for retention, and would lack the new tables.
+-- A subscriber would get no events, and would take the removal of rows that move into segments for retention.
 DO $$ DECLARE
     names text := (SELECT string_agg(DISTINCT pubname, ', ') FROM pg_publication_tables
-        WHERE schemaname = 'global_state' AND tablename IN ('delta_log', 'event_versions'));
+        WHERE schemaname = 'global_state' AND tablename ~ '^(delta_log|audit_log|event_(versions|rows|store[0-9_]*))$');
 BEGIN
     IF names IS NOT NULL THEN
-        RAISE dependent_objects_still_exist USING
-            MESSAGE = 'the compact layout cannot publish the log; drop or change these publications: ' || names;
+        RAISE dependent_objects_still_exist USING MESSAGE = 'the compact layout cannot publish events; '
+            'use GS_SQL_LAYOUT=plain, or drop or change these publications: ' || names;
     END IF;
 END $$;
 

@@ -1,32 +1,6 @@
 -- An event has a narrow row, and event_store is a view. node/store/postgres/compact/README.md describes the encoding.
 -- The script drops the plain events, and the node then rebuilds them from the log.
 
-LOCK event_store, event_rows;
-DO $$
-DECLARE
-    relations oid[] := ARRAY(SELECT relid FROM pg_partition_tree(to_regclass(event_table())))::oid[]
-        || ARRAY['event_store', 'event_rows']::regclass[]::oid[];
-    dependents text;
-BEGIN
-    SELECT string_agg(name, ', ' ORDER BY name) INTO dependents FROM (
-        SELECT pg_describe_object(classid, objid, 0) FROM pg_depend
-        WHERE refclassid = 'pg_class'::regclass AND refobjid = ANY (relations) AND CASE classid::regclass::text
-            WHEN 'pg_rewrite' THEN NOT EXISTS (SELECT FROM pg_rewrite r
-                WHERE r.oid = objid AND ev_class = ANY (relations) AND rulename = '_RETURN')
-            WHEN 'pg_constraint' THEN (SELECT contype <> 'n' FROM pg_constraint c WHERE c.oid = objid)
-            ELSE classid::regclass::text IN ('pg_trigger', 'pg_policy', 'pg_proc', 'pg_statistic_ext') END
-        -- The index of a partition is covered by that of its parent. event_key_steps builds those named *_key.
-        UNION SELECT pg_describe_object('pg_class'::regclass, i.oid, 0)
-        FROM pg_index JOIN pg_class i ON i.oid = indexrelid WHERE indrelid = ANY (relations) AND NOT relispartition
-            AND relname !~ '^event_store_(by_(aggregate|actor|type|position)|\d+_\d+_key)$'
-        UNION SELECT 'publication ' || pubname FROM pg_publication_tables
-        WHERE schemaname = 'global_state' AND tablename ~ '^event_(store|rows)'
-    ) AS found (name);
-    IF dependents IS NOT NULL THEN
-        RAISE dependent_objects_still_exist USING HINT = 'Drop them, or keep the plain layout.',
-            MESSAGE = 'these objects depend on the plain event tables: ' || dependents;
-    END IF;
-END $$;
 UPDATE projection SET position = 0;
 
 -- Actors and shapes are *labels*. They share one range of numbers, and each serves the events of one month. The node

@@ -3,25 +3,6 @@
 DROP INDEX IF EXISTS audit_log_target_blocks, audit_log_other_kinds, audit_log_hour_blocks;
 DROP FUNCTION audit_find, audit_expire, missing_audit_indexes;
 
-DO $$
-DECLARE
-    dependents text := (SELECT string_agg(name, ', ' ORDER BY name) FROM (
-        SELECT pg_describe_object(classid, objid, 0) FROM pg_depend,
-            pg_identify_object_as_address(classid, objid, 0) AS object
-        WHERE refclassid = 'pg_class'::regclass AND refobjid = 'audit_log'::regclass AND deptype <> 'i'
-            AND NOT EXISTS (SELECT FROM pg_constraint
-                            WHERE classid = 'pg_constraint'::regclass AND oid = objid AND contype = 'n')
-            AND object_names[cardinality(object_names)] NOT IN ('audit_log_pkey', 'audit_log_sums',
-                'audit_log_by_subject', 'audit_log_by_time', 'audit_entries_added', 'audit_entries_removed')
-        UNION SELECT 'publication ' || pubname FROM pg_publication_tables
-        WHERE schemaname = 'global_state' AND tablename = 'audit_log') AS found (name));
-BEGIN
-    IF dependents IS NOT NULL THEN
-        RAISE dependent_objects_still_exist USING HINT = 'Drop them, or keep the plain layout.',
-            MESSAGE = 'these objects depend on the table audit_log: ' || dependents;
-    END IF;
-END $$;
-
 DROP TRIGGER audit_entries_added ON audit_log;
 DROP TRIGGER audit_entries_removed ON audit_log;
 ALTER TABLE audit_log RENAME TO audit_log_plain;

@@ -85,7 +85,7 @@ class Side:
 
 
 class NodeSide(Side):
-    """Global State with default settings, except for the compact layout. All clients use the first region."""
+    """Global State with default settings. All clients use the first region."""
 
     def __init__(self, stack: contextlib.ExitStack, program: str, regions: int = 1, postgres: bool = False,
                  **settings: Any) -> None:
@@ -95,7 +95,7 @@ class NodeSide(Side):
         self.cluster = stack.enter_context(Cluster(program, REGIONS[:regions], start=False, GS_HTTP_THREADS=None,
                                                    GS_SYNC_INTERVAL=None, **settings))
         for node, server in zip(self.cluster, self.databases):
-            node.extra.update(DATABASE_URL=server.create("bench"), GS_SQL_LAYOUT="compact")
+            node.extra.update(DATABASE_URL=server.create("bench"))
         self.cluster.start()
         self.cluster.wait_linked()
         self.node = self.cluster[REGIONS[0]]

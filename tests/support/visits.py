@@ -105,7 +105,7 @@ class Visits(unittest.TestCase):
         cls.cluster = cls.enterClassContext(Cluster(cls.program, network=cls.network, start=False,
                                                     GS_ACK_INTERVAL="200", GS_CLOSE_AFTER="1000"))
         for node in cls.cluster:
-            node.extra.update(DATABASE_URL=server.create(node.region), GS_SQL_LAYOUT="compact")
+            node.extra.update(DATABASE_URL=server.create(node.region))
         cls.cluster.start()
         cls.cluster.wait_linked()
         put_schema(cls.cluster["eu-west"], "hero", SCHEMA)

@@ -199,9 +199,10 @@ static const struct {
                      "with GS_SUSPEND_AFTER: milliseconds without a response from any peer, after which this region "
                      "rejects new writes that need a home or rights; less than nine tenths of GS_SUSPEND_AFTER",
                      .least = GS_FENCE_AFTER_MIN_MS, .most = UINT64_C(86400000)},
-    [SQL_LAYOUT] = {GS_LAYOUT_SETTING, "sql-layout", "plain",
-                    "tables of a new PostgreSQL database: plain, or compact (a quarter of the size)",
-                    .section = "Storage and retention"},
+    [SQL_LAYOUT] =
+        {GS_LAYOUT_SETTING, "sql-layout", "compact",
+         "tables of a new PostgreSQL database: compact, or plain (four times the size) for change data capture",
+         .section = "Storage and retention"},
     [SQL_STATES] = {"GS_SQL_STATES", "sql-states", NULL,
                     "types whose states PostgreSQL shows in the table current_states: player,guild or *"},
     [RETENTION] = {"GS_RETENTION", "retention", "forever",
@@ -671,7 +672,7 @@ static int read_http(const char *values[SETTING_COUNT], struct gs_serve_config *
     if (error == 0) {
         error = read_choice(values, SQL_LAYOUT, layouts, "plain and compact", &layout, problem);
     }
-    config->sql_layout = layouts[layout];
+    config->sql_layout = is_given(values, SQL_LAYOUT) ? layouts[layout] : NULL;
     return error;
 }
 

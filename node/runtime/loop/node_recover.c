@@ -217,10 +217,11 @@ static void report_setup(const struct gs_node *node, struct gs_store *store) {
     if (engine->check_setup != NULL) {
         engine->check_setup(store, warn_of_setup);
     }
-    if (engine->is_compact != NULL && !engine->is_compact(store) && strcmp(gs_layout_chosen(), "compact") == 0) {
+    if (engine->is_compact != NULL && gs_layout_contradicts(engine->is_compact(store) ? "compact" : "plain")) {
         gs_log(GS_LOG_WARNING, "layout_unchanged",
-               GS_LAYOUT_SETTING "=compact applies only to a new database, and this one keeps the plain layout; "
-                                 "globalstate compact converts it");
+               GS_LAYOUT_SETTING "=%s applies only to a new database, and this one keeps the %s", gs_layout_chosen(),
+               engine->is_compact(store) ? "compact layout, whose events cannot be published"
+                                         : "plain layout; globalstate compact converts it");
     }
 }
 

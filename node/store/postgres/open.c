@@ -1,6 +1,5 @@
 #include "node/base/system/job_health.h"
 #include "node/store/engines.h"
-#include "node/store/layout.h"
 #include "node/store/migration.h"
 #include "node/store/postgres/impl.h"
 #include "node/store/postgres/notes.h"
@@ -252,8 +251,7 @@ int gs_postgres_open_converting(const char *url, struct gs_store **ret_store, st
     const int error = gs_postgres_find(url, &(bool){false}, problem);
     if (error == GS_ENOTFOUND) {
         return gs_problem_set(problem, error, NULL,
-                              "the database has no store; for a new one, start the node with " GS_LAYOUT_SETTING
-                              "=compact");
+                              "the database has no store; a node creates a new one in the compact layout");
     }
     return error != 0 ? error : open_store(url, GS_PG_TO_CONVERT, NULL, ret_store, problem);
 }

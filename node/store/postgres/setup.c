@@ -35,6 +35,11 @@ static const char findings[] =
     "UNION ALL SELECT format('row security on %s applies to the role %I, so backups will fail; give the role "
     "BYPASSRLS', min(name::text), current_user) FROM relations WHERE row_security_active(oid) HAVING count(*) > 0 "
 
+    "UNION ALL SELECT 'a publication of all tables gets no readable events from the compact layout; change data "
+    "capture needs a database that was created with GS_SQL_LAYOUT=plain' WHERE to_regclass('event_data') IS NOT NULL "
+    "AND EXISTS (SELECT FROM pg_publication WHERE puballtables UNION ALL SELECT FROM pg_depend WHERE classid = "
+    "to_regclass('pg_publication_namespace') AND refobjid = 'global_state'::regnamespace) "
+
     "UNION ALL SELECT format('a crash of the server empties the unlogged table %1$s; run ALTER TABLE global_state.%1$s "
     "SET LOGGED', name) FROM relations WHERE is_own AND relpersistence = 'u' AND name::text <> 'log_subjects' ";
 

@@ -76,7 +76,7 @@ static void make_database(struct store_fixture *fixture) {
         (void)fprintf(stderr, "run this through tests/support/postgres.py, which starts a server\n");
     }
     TEST_REQUIRE(server != NULL);
-    gs_layout_choose(getenv("TEST_SQL_LAYOUT"));
+    gs_layout_choose(getenv("TEST_SQL_LAYOUT") != NULL ? getenv("TEST_SQL_LAYOUT") : "plain");
     if (++number > 1) {
         (void)snprintf(template, sizeof template, "template_%s", gs_layout_chosen());
         ensure_template(server, template);

@@ -22,6 +22,35 @@ TABLES = ("event_store", "event_rows", "aggregates", "origins", "audit_log", "ca
 COLUMNS = ("SELECT attname, format_type(atttypid, atttypmod), attcollation FROM pg_attribute WHERE attnum > 0 AND "
            "attrelid = '{}'::regclass ORDER BY attnum")
 
+KEPT = "CREATE INDEX kept ON delta_log (epoch); CREATE TABLE kept_table (); CREATE VIEW kept_view AS TABLE aggregates"
+CHANGES = {
+    "ALTER TABLE event_rows ADD note text": "column note of table event_rows",
+    "ALTER TABLE audit_log ADD note text": "column note of table audit_log",
+    "ALTER TABLE delta_log ADD note text": "column note of table delta_log",
+    "ALTER TABLE aggregates ADD note text": "column note of table aggregates",
+    "ALTER TABLE audit_log ALTER code SET DEFAULT ''": "default value for column code of table audit_log",
+    "ALTER TABLE audit_log ALTER count TYPE numeric": "column count of table audit_log",
+    "ALTER TABLE MONTH ALTER actor SET STORAGE MAIN": "column actor of table MONTH",
+    "ALTER TABLE MONTH ADD CONSTRAINT mine CHECK (seq >= 0)": "constraint mine on table MONTH",
+    "COMMENT ON COLUMN event_store.actor IS 'who'": "comment of column actor of view event_store",
+    "COMMENT ON INDEX audit_log_pkey IS 'key'": "comment of index audit_log_pkey",
+    "CREATE RULE mine AS ON UPDATE TO audit_log DO ALSO NOTHING": "rule mine on table audit_log",
+    "CREATE STATISTICS mine ON actor, event_type FROM MONTH": "statistics object mine",
+    "ALTER TABLE MONTH SET (toast.autovacuum_enabled = off)": "storage options of table MONTH",
+    "ALTER VIEW event_store SET (security_barrier)": "storage options of view event_store",
+    "ALTER TABLE MONTH REPLICA IDENTITY FULL": "replica identity of table MONTH",
+    "ALTER TABLE MONTH ENABLE ROW LEVEL SECURITY": "row security of table MONTH",
+    "ALTER TABLE audit_log ENABLE ROW LEVEL SECURITY": "row security of table audit_log",
+    "ALTER TABLE delta_log ENABLE ROW LEVEL SECURITY": "row security of table delta_log",
+    "CREATE POLICY mine ON event_rows USING (true)": "policy mine on table event_rows",
+    "GRANT SELECT ON MONTH TO analyst": "grants of table MONTH",
+    "CREATE INDEX by_id ON event_rows (aggregate_id)": "index by_id",
+    "CREATE INDEX by_target ON audit_log (target)": "index by_target",
+    "CREATE VIEW events AS TABLE event_store": "rule _RETURN on view events",
+    "CREATE VIEW entries AS TABLE audit_log": "rule _RETURN on view entries",
+    "CREATE TABLE copies (entry audit_log)": "column entry of table copies",
+}
+
 
 class Case(unittest.TestCase):
     def setUp(self):
@@ -75,7 +104,7 @@ class ReleasedData(Case):
 class OneRegion(Case):
     def setUp(self):
         super().setUp()
-        self.cluster = self.enterContext(Cluster(PROGRAM, regions=(US,), start=False, GS_SQL_LAYOUT=None))
+        self.cluster = self.enterContext(Cluster(PROGRAM, regions=(US,), start=False, GS_SQL_LAYOUT="plain"))
         self.node = self.cluster[US]
         self.node.extra["DATABASE_URL"] = self.server.create(US)
 
@@ -91,17 +120,40 @@ class OneRegion(Case):
         self.assertEqual(done.returncode, status, done)
         self.assertIn(text, done.stderr)
 
-    def test_the_setting_applies_only_to_a_new_database(self):
+    def test_a_new_database_is_compact_and_an_existing_one_keeps_its_layout(self):
         self.play()
-        self.node.extra["GS_SQL_LAYOUT"] = "compact"
+        new = self.server.create("new")
+        for url, setting, layout, warnings in ((self.server.url(US), None, "plain", 0),
+                                               (self.server.url(US), "compact", "plain", 1),
+                                               (new, None, "compact", 1), (new, "plain", "compact", 2)):
+            self.node.extra.update(DATABASE_URL=url, GS_SQL_LAYOUT=setting)
+            self.node.start()
+            self.node.stop()
+            self.assertEqual(self.server.query("SELECT global_state.layout()", url.rpartition("/")[2]), [[layout]])
+            self.assertEqual(self.node.log().count("layout_unchanged"), warnings)
+
+    def test_only_an_explicit_layout_is_unused_on_sqlite(self):
+        self.node.extra["DATABASE_URL"] = None
+        for setting in (None, "compact"):
+            self.node.extra["GS_SQL_LAYOUT"] = setting
+            self.node.start()
+            self.node.stop()
+            self.assertEqual("GS_SQL_LAYOUT is a setting for PostgreSQL" in self.node.log(), setting is not None)
+
+    def test_a_publication_is_never_silently_empty(self):
+        self.node.extra["GS_SQL_LAYOUT"] = None
+        self.sql("CREATE PUBLICATION warehouse FOR ALL TABLES")
+        self.node.start(wait=False)
+        self.assertEqual(self.node.wait(60), 1)
+        self.assertRegex(self.node.log(), "GS_SQL_LAYOUT=plain.*warehouse")
+        self.sql("DROP PUBLICATION warehouse")
+        self.play()
+        self.assertNotIn("database_setup", self.node.log())
+        with self.assertRaisesRegex(Exception, "event_rows"):
+            self.sql("CREATE PUBLICATION warehouse FOR TABLE event_rows WITH (publish_via_partition_root)")
+        self.sql("CREATE PUBLICATION warehouse FOR ALL TABLES")
         self.node.start()
-        self.assertEqual(self.sql("SELECT layout()"), [["plain"]])
-        self.assertEqual(self.node.log().count("layout_unchanged"), 1)
-        self.node.stop()
-        self.node.extra["DATABASE_URL"] = self.server.create("new")
-        self.node.start()
-        self.assertEqual(self.server.query("SELECT global_state.layout()", "new"), [["compact"]])
-        self.assertEqual(self.node.log().count("layout_unchanged"), 1)
+        self.assertRegex(self.node.log(), "database_setup.*GS_SQL_LAYOUT=plain")
 
     def test_the_tables_and_the_example_queries_have_the_same_rows(self):
         def read():
@@ -124,22 +176,43 @@ class OneRegion(Case):
         self.assertEqual(self.node.state("player/ada"), {"gold": sum(range(30))})
         self.assertNotIn("new_life", self.node.log().rpartition('"event":"stop')[2])
 
-    def test_the_objects_of_a_studio_prevent_the_conversion(self):
+    def test_a_publication_prevents_the_conversion(self):
         self.play()
-        before = self.contents()
-        for name, kind, definition in (
-                ("mine", "VIEW", "AS SELECT * FROM event_store"), ("mine", "VIEW", "AS SELECT * FROM audit_log"),
-                ("mine", "INDEX", "ON event_rows (aggregate_id)"),
-                ("mine", "INDEX", "ON audit_log (target)"), ("mine", "PUBLICATION", "FOR TABLE event_rows"),
-                ("mine", "PUBLICATION", "FOR TABLE audit_log"), ("mine", "PUBLICATION", "FOR TABLE delta_log"),
-                ("mine", "PUBLICATION", "FOR ALL TABLES")):
-            with self.subTest(definition):
-                self.sql(f"CREATE {kind} {name} {definition}")
+        for tables in ("TABLE event_rows", "TABLE audit_log", "TABLE delta_log", "ALL TABLES"):
+            with self.subTest(tables):
+                self.sql(f"CREATE PUBLICATION mine FOR {tables}")
                 done = self.compact(self.node, "--yes")
+                self.sql("DROP PUBLICATION mine")
+                self.assert_rejected(done, 1, "mine")
                 self.assertEqual(self.sql("SELECT layout()"), [["plain"]])
-                self.sql(f"DROP {kind} {name}")
-                self.assert_rejected(done, 1, name)
-        self.assertEqual(self.contents(), before)
+
+    def test_the_conversion_names_all_that_it_would_lose_and_changes_nothing(self):
+        def schema():
+            path = pathlib.Path(self.server.directory, "schema.sql")
+            self.server.run("pg_dump", "--schema-only", "--file", str(path), self.server.url(US))
+            return [line for line in path.read_text(encoding="utf-8").splitlines() if not line.startswith("\\")]
+        self.play()
+        (month,), = self.sql("SELECT relid FROM pg_partition_tree('event_rows') WHERE isleaf LIMIT 1")
+        self.sql("CREATE ROLE analyst;" + ";".join([*CHANGES, KEPT]).replace("MONTH", month))
+        before = self.contents(), schema()
+        done = self.compact(self.node, "--yes")
+        self.assert_rejected(done, 1, "nothing was converted")
+        named = re.findall(r"would lose the (.*)", done.stderr)
+        self.assertEqual({name.replace("MONTH", month) for name in CHANGES.values()} - set(named), set(), named)
+        self.assertNotIn("kept", done.stderr)
+        self.assertEqual((self.contents(), schema()), before)
+
+    def test_the_nodes_own_variations_are_no_obstacle(self):
+        """A large table lacks the key and the newer indexes. The role can create nothing outside its schema."""
+        self.sql(f'CREATE ROLE game LOGIN; REVOKE TEMPORARY ON DATABASE "{US}" FROM PUBLIC; '
+                 "CREATE SCHEMA global_state; GRANT ALL ON SCHEMA global_state TO game")
+        self.node.extra["DATABASE_URL"] = self.server.url(US, user="game")
+        self.play()
+        (month,), = self.sql("SELECT relid FROM pg_partition_tree('event_rows') WHERE isleaf LIMIT 1")
+        self.sql("DROP INDEX event_store_by_aggregate, audit_log_other_kinds; CREATE INDEX event_store_by_aggregate "
+                 "ON event_rows (aggregate, version) INCLUDE (position, event, clock); "
+                 f"CREATE UNIQUE INDEX {month}_key ON {month} (aggregate, version, at); {KEPT}")
+        self.convert(self.node)
 
     def test_the_conversion_takes_no_access_from_the_node_and_gives_none_to_an_analyst(self):
         def readable():
@@ -160,7 +233,7 @@ class OneRegion(Case):
         self.assertEqual(self.node.state("player/ada"), {"gold": sum(range(30))})
 
     def test_the_command_names_what_is_wrong(self):
-        self.assert_rejected(self.compact(self.node, "--yes"), 1, "GS_SQL_LAYOUT=compact")
+        self.assert_rejected(self.compact(self.node, "--yes"), 1, "has no store")
         self.assert_rejected(self.compact(self.node, "--yes", "--store", "sqlite:absent.db"), 2, "PostgreSQL")
         self.assert_rejected(self.cluster.run("serve", **{**self.node.environment(), "GS_SQL_LAYOUT": "packed"}), 2,
                              "GS_SQL_LAYOUT")

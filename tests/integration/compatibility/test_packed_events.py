@@ -73,7 +73,7 @@ class Case(unittest.TestCase):
 class NewDatabase(Case):
     def setUp(self) -> None:
         super().setUp()
-        self.cluster = self.enterContext(Cluster(PROGRAM, regions=(EU, US), start=False))
+        self.cluster = self.enterContext(Cluster(PROGRAM, regions=(EU, US), start=False, GS_SQL_LAYOUT="plain"))
         self.node = self.cluster[US]
         self.node.extra["DATABASE_URL"] = self.server.create(US)
         self.cluster.start()

@@ -35,7 +35,7 @@ class Publication(unittest.TestCase):
 
     def start_new(self, **settings: str) -> None:
         self.node = self.enterContext(Cluster(PROGRAM, regions=(US,), DATABASE_URL=self.server.create(US),
-                                              GS_RETENTION=RETENTION, **settings))[US]
+                                              GS_RETENTION=RETENTION, GS_SQL_LAYOUT="plain", **settings))[US]
 
     def load_release(self, version: str) -> Released:
         cluster: Released = self.enterContext(Released(PROGRAM, self.server, BY_VERSION[version].commit, start=False,

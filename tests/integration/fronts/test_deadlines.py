@@ -155,7 +155,7 @@ class Deadlines(unittest.TestCase):
             self.assertEqual(socket.response()["status"], 200)
 
             with database.transaction("LOCK TABLE audit_log"):
-                waiting = "SELECT 1 FROM pg_locks WHERE relation = 'global_state.audit_log'::regclass AND NOT granted"
+                waiting = "SELECT 1 FROM pg_locks WHERE relation::regclass::text ~ 'audit_' AND NOT granted"
                 node.write("t/b", increment("/n"))
                 wait_for("the audit log's write", lambda: database.query(waiting))
                 node.write("t/c", increment("/n"))

@@ -312,7 +312,7 @@ class Conversion(unittest.TestCase):
         self.node.extra["DATABASE_URL"] = self.new_database()
         # The index's first partition is created after the log has been copied.
         self.rows("CREATE FUNCTION public.stall() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN "
-                  "IF current_query() LIKE '%ATTACH PARTITION%' THEN PERFORM pg_sleep(600); END IF; END $$; "
+                  "IF current_query() LIKE 'SELECT add_event_month%' THEN PERFORM pg_sleep(600); END IF; END $$; "
                   "CREATE EVENT TRIGGER stall ON ddl_command_start EXECUTE FUNCTION public.stall()")
         sessions = "FROM pg_stat_activity WHERE datname = current_database() AND application_name LIKE 'globalstate%'"
         for is_killed in (True, False):

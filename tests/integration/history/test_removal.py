@@ -162,7 +162,7 @@ class Regions(Case):
         with Postgres() as server, Cluster(PROGRAM, start=False, GS_RETENTION="tick=1s", GS_ACK_INTERVAL="200",
                                            GS_CLOSE_AFTER="1000") as cluster:
             eu, us, ap = cluster
-            us.extra["DATABASE_URL"] = server.create("us")
+            us.extra.update(DATABASE_URL=server.create("us"), GS_SQL_LAYOUT="plain")  # segments would hide the marks
             cluster.start()
             self.declare(cluster)
             self.fill(eu, 100)
@@ -206,7 +206,7 @@ class Regions(Case):
     def test_postgres(self):
         with Postgres() as server, Cluster(PROGRAM, regions=(EU, US), network=Network(), start=False) as cluster:
             eu = cluster[EU]
-            eu.extra["DATABASE_URL"] = server.create("eu")
+            eu.extra.update(DATABASE_URL=server.create("eu"), GS_SQL_LAYOUT="plain")  # segments would hide the marks
             cluster.start()
             self.declare(cluster)
             self.fill(eu)

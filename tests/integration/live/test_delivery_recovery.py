@@ -45,7 +45,7 @@ class Recovery(unittest.TestCase):
                     self.expect_changes(first, "ada", "bob")
                     # The index commits asynchronously, so a crash can undo these commits. The log is complete.
                     server.query("SET search_path = global_state; LOCK projection IN EXCLUSIVE MODE; "
-                                 "DELETE FROM event_store; DELETE FROM event_versions; DELETE FROM aggregates; "
+                                 "DELETE FROM event_data; DELETE FROM event_versions; DELETE FROM aggregates; "
                                  "DELETE FROM origins; UPDATE projection SET position = 0", REGION)
                     server.restart()
                     second.subscribe("s", "player/*", content="changes", since=cursor)

@@ -123,7 +123,7 @@ class Storage(unittest.TestCase):
     def test_postgresql_reports_its_tables(self):
         with Postgres() as db, Cluster(PROGRAM, [EU], DATABASE_URL=db.url(), GS_RETENTION="combat=7d") as cluster:
             tables = {one["name"]: one for one in self.fill(cluster[EU])["tables"] if not one["file"]}
-            self.assertEqual((tables["delta_log"]["kind"], tables["audit_log"]["kind"]), ("history", "audit"))
+            self.assertEqual((tables["delta_log"]["kind"], tables["audit_entries"]["kind"]), ("history", "audit"))
             self.assertGreater(tables["delta_log"]["bytes"], 20 * 60_000)
 
 

@@ -53,7 +53,7 @@ class FailingJobs(unittest.TestCase):
 
     def start_on_postgres(self) -> Postgres:
         server: Postgres = self.enterContext(Postgres())
-        self.start(DATABASE_URL=server.url())
+        self.start(DATABASE_URL=server.url(), GS_SQL_LAYOUT="plain")  # the tests add triggers and indexes
         server.query(REJECT)
         return server
 

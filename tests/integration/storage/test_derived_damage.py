@@ -28,6 +28,7 @@ class DerivedDamage(unittest.TestCase):
         self.node = self.cluster[EU]
         self.data = pathlib.Path(self.node.directory, "data")
         self.url = self.node.extra["DATABASE_URL"] = server.url() if server else f"sqlite:{self.data}/globalstate.db"
+        self.node.extra["GS_SQL_LAYOUT"] = "plain" if server else None  # the damage is to columns of event_rows
         self.node.start()
         for name in ("tick/old", "tick/old", "player/ada", "player/ada"):
             self.node.write(name, GAIN)

@@ -15,11 +15,12 @@ from support.writers import Writers
 PROGRAM = sys.argv.pop(1)
 EVENT = {"aggregateType": "a", "aggregateId": "b", "eventType": "x",
          "ops": [{"op": "increment", "path": "/n", "by": 1}]}
+WHOLE_LOG = {"GS_SQL_LAYOUT": "plain"}  # for check_log, because SQL cannot read segments
 
 
-def on_server(server, regions=REGIONS, start=True):
+def on_server(server, regions=REGIONS, start=True, **settings):
     """A cluster of which each region has a database of its own."""
-    cluster = Cluster(PROGRAM, regions=regions, start=False)
+    cluster = Cluster(PROGRAM, regions=regions, start=False, **settings)
     for node in cluster:
         node.extra["DATABASE_URL"] = server.create(node.region)
     if start:
@@ -55,7 +56,7 @@ class OnPostgres(unittest.TestCase):
 
     def test_nodes_killed(self):
         chance = random.Random(7)
-        with Postgres() as server, on_server(server) as cluster:
+        with Postgres() as server, on_server(server, **WHOLE_LOG) as cluster:
             with Writers(cluster) as writers:
                 for turn in range(6):
                     node = list(cluster)[turn % 3]
@@ -68,7 +69,7 @@ class OnPostgres(unittest.TestCase):
                 self.assertEqual({name.split("~")[0] for name in node.status()["vector"]}, set(node.status()["vector"]))
 
     def test_server_restarts_under_load(self):
-        with Postgres() as server, on_server(server) as cluster:
+        with Postgres() as server, on_server(server, **WHOLE_LOG) as cluster:
             with Writers(cluster, seed=2) as writers:
                 for number in (signal.SIGQUIT, signal.SIGINT, signal.SIGKILL):
                     writers.wait_progress(writes=50)
@@ -114,7 +115,7 @@ class OnPostgres(unittest.TestCase):
             self.assertIn('gs_breaker_opened_total{path="history"} 1', node.call("GET", "/metrics").body.decode())
 
     def test_reads_go_on_while_it_is_away(self):
-        with Postgres() as server, on_server(server, ("eu-west",)) as cluster:
+        with Postgres() as server, on_server(server, ("eu-west",), **WHOLE_LOG) as cluster:
             node = cluster["eu-west"]
             for event in (EVENT, {**EVENT, "aggregateId": "quiet"}):
                 self.assertEqual(node.call("POST", "/events", event).status, 201)
@@ -144,7 +145,7 @@ class OnPostgres(unittest.TestCase):
     def test_answers_to_commits_lost(self):
         with Postgres() as server:
             proxy = Proxy(server.port)
-            cluster = on_server(server, ("eu-west",), start=False)
+            cluster = on_server(server, ("eu-west",), start=False, **WHOLE_LOG)
             cluster["eu-west"].extra["DATABASE_URL"] = server.url("eu-west", port=proxy.port)
             cluster.start()
             with cluster:
@@ -232,11 +233,11 @@ class OnPostgres(unittest.TestCase):
         """Commits do not depend on it; the metric tells, and it goes on by itself."""
         with Postgres() as server, on_server(server, ("eu-west",)) as cluster:
             node = cluster["eu-west"]
-            server.query("ALTER TABLE global_state.event_rows RENAME TO hidden", "eu-west")
+            server.query("ALTER TABLE global_state.event_data RENAME TO hidden", "eu-west")
             for _ in range(20):
                 self.assertEqual(node.call("POST", "/events", EVENT).status, 201)
             wait_for("the metric tells", lambda: self.behind(node) == 20)
-            server.query("ALTER TABLE global_state.hidden RENAME TO event_rows", "eu-west")
+            server.query("ALTER TABLE global_state.hidden RENAME TO event_data", "eu-west")
             wait_for("it goes on", lambda: self.behind(node) == 0)
             self.check_events(server, node)
 

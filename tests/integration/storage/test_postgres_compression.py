@@ -23,7 +23,7 @@ class Compression(unittest.TestCase):
         self.server = self.enterContext(Postgres())
         self.cluster = self.enterContext(Cluster(PROGRAM, regions=("eu-west", "us-east"), start=False))
         self.node = self.cluster["eu-west"]
-        self.node.extra["DATABASE_URL"] = self.server.url()
+        self.node.extra.update(DATABASE_URL=self.server.url(), GS_SQL_LAYOUT="plain")  # its records stay TOAST values
         self.cluster.start()
         self.assertEqual(self.node.call("PUT", "/state/player/ada", {"bag": BAG}).status, 201)
         self.gold = 100

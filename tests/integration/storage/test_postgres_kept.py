@@ -231,8 +231,9 @@ class Acknowledged(unittest.TestCase):
     def test_a_dropped_month(self):
         """What its events made is gone, and is not shown as if they had never been."""
         with Postgres() as server, one_region(server.create(REGION)) as cluster:
-            cluster.start()
             node = cluster[REGION]
+            node.extra["GS_SQL_LAYOUT"] = "plain"  # the test deletes single events
+            cluster.start()
             for number in range(40):
                 node.write("early/one", {"op": "set", "path": "/n", "value": number})
             for _ in range(5):

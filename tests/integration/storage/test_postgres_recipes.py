@@ -39,7 +39,7 @@ class Recipes(unittest.TestCase):
         cluster.wait_linked(SECONDS)
 
         def records():
-            return int(server.query("SELECT count(*) FROM global_state.delta_log", "eu")[0][0])
+            return int(server.query("SELECT max(position) FROM global_state.delta_log", "eu")[0][0])
 
         write(eu, "before-the-base-backup")
         self.shell(server, back_up, ARCHIVE=archive)

@@ -153,7 +153,7 @@ class Repair(unittest.TestCase):
     def test_the_history_index_has_lost_the_aggregate_too(self):
         self.begin(on_postgres=True)
         wait_for("the index", lambda: self.sql("SELECT 1 FROM aggregates WHERE id = 'ada' AND version = 2"))
-        self.sql("DELETE FROM event_store; UPDATE aggregate_states SET state = 'x' WHERE id = 'ada'")
+        self.sql("DELETE FROM event_data; UPDATE aggregate_states SET state = 'x' WHERE id = 'ada'")
         self.assert_repaired(ada=2, bob=2)
         self.assertEqual(self.eu.log().count("the checkpoint is damaged; recovering"), 1)
 
@@ -283,7 +283,7 @@ class Repair(unittest.TestCase):
 
     def test_a_damaged_history_index_on_postgres(self):
         self.check_index((LOSE_INDEX_ROW, "DELETE FROM event_rows WHERE aggregate_id = 'ada' AND version = 3"),
-                         on_postgres=True, truncated=True)
+                         on_postgres=True, truncated=True, GS_SQL_LAYOUT="plain")
 
     def test_a_single_region_reports_lost_idempotency_keys(self):
         self.begin(truncated=True, regions=(EU,))
@@ -361,7 +361,7 @@ class Repair(unittest.TestCase):
         self.assertEqual(self.eu.metric("gs_verify_repaired_total"), 1)
 
     def test_an_unrepaired_difference_is_a_health_condition(self):
-        self.begin(on_postgres=True, GS_VERIFY_INTERVAL="1000")
+        self.begin(on_postgres=True, GS_VERIFY_INTERVAL="1000", GS_SQL_LAYOUT="plain")
         wait_for("the index", lambda: self.sql("SELECT 1 FROM aggregates WHERE id = 'ada' AND version = 2"))
         self.eu.stop()
         self.forge_ada()

@@ -2,12 +2,14 @@
  * in steps, and find their progress in the database, so the conversion continues after any interruption. */
 #include "node/store/audit/postgres_convert.h"
 #include "node/store/engines.h"
+#include "node/store/migration.h"
 #include "node/store/postgres/impl.h"
 #include "node/store/postgres/split.h"
 #include "node/store/segments.h"
 #include "node/store/split.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define DAMAGED "the log or a checkpoint is damaged; run globalstate verify"
 
@@ -26,10 +28,62 @@ static int check_standbys(struct gs_postgres *postgres) {
     return error;
 }
 
-static int replace_tables(struct gs_postgres *postgres) {
+/* Frees the names of the node's objects, in a transaction that must be rolled back. A scratch schema would need a
+ * privilege on the database, which the node's role may lack. */
+static const char begin_scratch[] =
+    "BEGIN; SET LOCAL jit = off; DO $$ BEGIN EXECUTE (SELECT string_agg(command, ';') FROM ("
+    "SELECT format('ALTER TABLE global_state.%I RENAME TO table_%s', relname, oid), relowner FROM pg_class WHERE "
+    "relnamespace = 'global_state'::regnamespace AND relkind IN ('r', 'p', 'v', 'i', 'I', 'S') AND NOT relispartition "
+    "UNION ALL SELECT format('ALTER FUNCTION %s RENAME TO function_%s', oid::regprocedure, oid), proowner FROM pg_proc "
+    "WHERE pronamespace = 'global_state'::regnamespace AND prokind = 'f') AS own (command, owner) "
+    "WHERE pg_has_role(owner, 'USAGE')); END $$; " GS_PG_CREATE_MIGRATIONS;
+
+/* Appends the fingerprints of what the migrations create. Each version counts, because a migration leaves a large table
+ * as it is. The migrations give a new database other event tables than one that they upgrade. */
+static int describe_migrations(struct gs_pg_link *link, bool is_new, struct gs_buffer *fingerprints) {
+    int error = gs_pg_link_command(link, begin_scratch);
+    if (error == 0 && is_new) {
+        error = gs_pg_link_command(link, "INSERT INTO schema_migrations VALUES (1, '')");
+    }
+    for (size_t i = 0; error == 0 && i < gs_postgresql_migration_count; i++) {
+        PGresult *rows = NULL;
+        error = gs_pg_link_command(link, gs_postgresql_migrations[i].sql);
+        error = error != 0 ? error : gs_pg_link_query(link, gs_objects_migrations[0].sql, &rows);
+        for (int row = 0; row < PQntuples(rows); row++) {
+            gs_buffer_text(fingerprints, PQgetvalue(rows, row, 1));
+        }
+        PQclear(rows);
+    }
+    return error != 0 ? error : gs_pg_link_command(link, "ROLLBACK");
+}
+
+/* Begins the conversion's transaction. GS_EINVAL if it would lose anything that the migrations do not create. */
+static int begin_if_lossless(struct gs_pg_link *link, void (*name_loss)(const char *text)) {
+    struct gs_buffer known = {0};
+    PGresult *rows = NULL;
+    int error = describe_migrations(link, true, &known);
+    error = error != 0 ? error : describe_migrations(link, false, &known);
+    gs_buffer_byte(&known, '\0');
+    error = error != 0 ? error : known.failed;
+    error = error != 0 ? error : gs_pg_link_command(link, "BEGIN; SET LOCAL jit = off; LOCK event_store, audit_log");
+    error = error != 0 ? error : gs_pg_link_query(link, gs_objects_migrations[0].sql, &rows);
+    for (int row = 0; row < PQntuples(rows); row++) {
+        if (strstr((const char *)known.bytes, PQgetvalue(rows, row, 1)) == NULL) {
+            name_loss(PQgetvalue(rows, row, 0));
+            (void)snprintf(link->trouble, sizeof link->trouble,
+                           "nothing was converted; undo the listed additions and changes, or keep the plain layout");
+            error = GS_EINVAL;
+        }
+    }
+    PQclear(rows);
+    gs_buffer_close(&known);
+    return error;
+}
+
+static int replace_tables(struct gs_postgres *postgres, void (*name_loss)(const char *text)) {
     struct gs_pg_link *link = &postgres->link;
     link->wait_ms = -1; /* dropping large files can take long */
-    int error = gs_pg_link_command(link, "BEGIN");
+    int error = begin_if_lossless(link, name_loss);
     error = error != 0 ? error : gs_pg_layout_make_compact(link);
     error = error != 0 ? error : gs_pg_link_command(link, "SELECT pass_on_ownership(); COMMIT");
     link->wait_ms = 0;
@@ -92,7 +146,8 @@ static int fill_tables(struct gs_postgres *postgres, const struct gs_copy_progre
     return error != 0 ? error : release_space(&postgres->link);
 }
 
-int gs_postgres_compact(const char *url, const struct gs_copy_progress *progress, struct gs_problem *problem) {
+int gs_postgres_compact(const char *url, const struct gs_copy_progress *progress, void (*name_loss)(const char *text),
+                        struct gs_problem *problem) {
     struct gs_store *store = NULL;
     int error = gs_postgres_open_converting(url, &store, problem);
     if (error != 0) {
@@ -101,7 +156,7 @@ int gs_postgres_compact(const char *url, const struct gs_copy_progress *progress
     struct gs_postgres *postgres = gs_postgres_of(store);
     error = check_standbys(postgres);
     if (error == 0 && !postgres->link.is_compact) {
-        error = replace_tables(postgres);
+        error = replace_tables(postgres, name_loss);
     }
     const bool has_begun = error == 0;
     error = error != 0 ? error : fill_tables(postgres, progress);

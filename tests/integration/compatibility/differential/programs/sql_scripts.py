@@ -1,4 +1,4 @@
-"""SQL scripts against a new PostgreSQL database: the files in sql/, and the queries of the release's manual.
+"""SQL scripts against a new plain PostgreSQL database: the files in sql/, and the queries of the release's manual.
 
 psql runs each script in a transaction that is rolled back. The variable `month` names the partition with the events.
 A first line `-- => TEXT` is the intended output."""
@@ -36,7 +36,7 @@ def fill(server, run):
     """Lets a node write its events, and stops it so that it does not compete for locks."""
     url = server.create(DATABASE)
     server.query(f"SELECT pg_create_logical_replication_slot('{DATABASE}', 'test_decoding')", DATABASE)
-    with Cluster(run.runner, REGIONS[:1], DATABASE_URL=url) as cluster:
+    with Cluster(run.runner, REGIONS[:1], DATABASE_URL=url, GS_SQL_LAYOUT="plain") as cluster:
         node, = cluster
         events = [*[event("player/ada", increment("/gold", 5), eventType="trade.settled")] * 20,
                   event("guild/red", assign("/motto", 'é "all"'), eventType="renamed", data={"match": "m1"})]
