@@ -89,7 +89,7 @@ make_secrets() {
     if [[ ! -s $cluster/token || -n $(find "$cluster/token" -mtime "+$((token_days / 2))") ||
         $cluster/jwt-secret -nt $cluster/token || -n ${GS_JWT_ISSUER-}${GS_JWT_AUDIENCE-} ]]; then
         "$binary" token --secret-file "$cluster/jwt-secret" --subject operator --days "$token_days" --scopes \
-            "admin state:read state:write events:read events:write sync:read sync:write audit:read" \
+            "admin state:read state:write events:read events:write events:consume sync:read sync:write audit:read" \
             ${GS_JWT_ISSUER:+--issuer "$GS_JWT_ISSUER"} ${GS_JWT_AUDIENCE:+--audience "$GS_JWT_AUDIENCE"} |
             write_file "$cluster/token" || die "token creation failed"
     fi

@@ -9,7 +9,7 @@ rule_files: [alerts.yml]
 #     - static_configs: [{targets: ["127.0.0.1:9093"]}]
 scrape_configs:
   - job_name: globalstate
-    # scheme: https                            # if you scrape through a TLS proxy
+    # scheme: https                            # through a TLS proxy, whose GS_PROXY_METRICS_FROM must list this server
     static_configs:
       - targets: ["127.0.0.1:8087"]
         labels: {instance: eu-west}            # alerts and graphs display this region name

@@ -18,9 +18,10 @@ enum gs_scope {
     GS_SCOPE_SYNC_READ = 1 << 4,
     GS_SCOPE_SYNC_WRITE = 1 << 5,
     GS_SCOPE_AUDIT_READ = 1 << 6,
-    GS_SCOPE_ADMIN = 1 << 7, /* implies all others */
-    GS_SCOPE_ALL = (1 << 8) - 1,
-    GS_SCOPE_PLAYER = 1 << 8 /* only a result of parsing: a principal has `player` instead */
+    GS_SCOPE_EVENTS_CONSUME = 1 << 7,
+    GS_SCOPE_ADMIN = 1 << 8, /* implies all others */
+    GS_SCOPE_ALL = (1 << 9) - 1,
+    GS_SCOPE_PLAYER = 1 << 9 /* only a result of parsing: a principal has `player` instead */
 };
 
 enum {
@@ -80,7 +81,7 @@ struct gs_auth_config {
     uint32_t key_count;
     struct gs_deny_list denied; /* tokens that are refused all the same */
     const char *issuer;         /* NULL: not checked */
-    const char *audience;       /* NULL: not checked */
+    const char *audience;       /* NULL: see struct gs_jwt_policy */
     /* An identity provider. Its keys are set separately, in `policy.provider` of struct gs_auth. */
     const char *provider_issuer, *provider_audience; /* NULL: there is none */
     const char *scope_prefix;                        /* NULL: all of its tokens are player tokens */

@@ -340,11 +340,12 @@ static int check_claims(const struct gs_jwt_policy *policy, struct gs_slice clai
     if (issuer != NULL && !value_is_text(gs_map_get(claims, "iss"), issuer, outcome->is_of_provider)) {
         return reject(outcome, GS_FLAW_ISS);
     }
-    if (audience != NULL && !has_audience(claims, audience, outcome->is_of_provider)) {
-        return reject(outcome, GS_FLAW_AUD);
+    if (audience == NULL && gs_claims_get(claims, "aud").bytes == NULL) {
+        return 0;
     }
-    outcome->audience_ignored = audience == NULL && gs_claims_get(claims, "aud").bytes != NULL;
-    return 0;
+    return has_audience(claims, audience != NULL ? audience : GS_JWT_AUDIENCE_DEFAULT, outcome->is_of_provider)
+               ? 0
+               : reject(outcome, GS_FLAW_AUD);
 }
 
 int gs_jwt_verify(const struct gs_jwt_policy *policy, struct gs_slice token, int64_t now_s,

@@ -27,6 +27,8 @@ enum {
     GS_JWT_ID_MAX = 128          /* bytes of a token's own id, `jti` */
 };
 
+#define GS_JWT_AUDIENCE_DEFAULT "globalstate"
+
 enum gs_jwt_algorithm { GS_JWT_HS256 = 1, GS_JWT_EDDSA = 2, GS_JWT_RS256 = 3, GS_JWT_ES256 = 4 };
 
 /* The algorithm with this `alg` name; 0 if it is not supported. */
@@ -54,7 +56,7 @@ struct gs_jwt_policy {
     struct gs_jwt_key keys[GS_JWT_KEYS_MAX]; /* a token is good if one of them signed it; if it names a `kid`, one of
                                                 that id or of none */
     const char *issuer;                      /* `iss` must be this; NULL: any, or none */
-    const char *audience;                    /* `aud` must be or hold this; NULL: not looked at */
+    const char *audience;                    /* `aud` must be or hold this; NULL: the default, or no `aud` */
     struct gs_jwt_provider provider;         /* for tokens that none of `keys` has signed */
 };
 
@@ -62,7 +64,6 @@ struct gs_jwt_outcome {
     enum gs_token_flaw flaw; /* set with GS_ESIGNATURE */
     bool is_of_provider;     /* a key of the provider signed the token */
     bool needs_new_keys;     /* the token was rejected, and may be signed with a provider's key that is not known yet */
-    bool audience_ignored;   /* the token has an `aud`, and the policy has no audience */
 };
 
 /* Verifies a token at time `now_s` (seconds since 1970) and appends its claims, a canonical map, to `ret_claims`. It

@@ -10,7 +10,7 @@ static const struct {
     {"events:read", GS_SCOPE_EVENTS_READ}, {"events:write", GS_SCOPE_EVENTS_WRITE},
     {"sync:read", GS_SCOPE_SYNC_READ},     {"sync:write", GS_SCOPE_SYNC_WRITE},
     {"audit:read", GS_SCOPE_AUDIT_READ},   {"admin", GS_SCOPE_ADMIN},
-    {"player", GS_SCOPE_PLAYER},
+    {"player", GS_SCOPE_PLAYER},           {"events:consume", GS_SCOPE_EVENTS_CONSUME},
 };
 
 enum { SCOPE_COUNT = sizeof scopes / sizeof scopes[0] };

@@ -81,7 +81,10 @@ bool gs_bulk_post(struct gs_bulk_job *job, const char *path, const struct gs_buf
         return true;
     }
     gs_http_answer_refusal(&job->connection->answer, job->why, sizeof job->why);
-    if (job->response.length == 0 || status == 401 || status == 403 || status == 421 ||
+    /* A rollback that would break a rule is forbidden only for these events. */
+    const bool lacks_access =
+        status == 403 && !gs_slice_is(gs_map_text(gs_contents_of(&job->response), "field"), "/events");
+    if (job->response.length == 0 || status == 401 || lacks_access || status == 421 ||
         (gs_http_may_try_again(0, status) && !gs_bulk_has_code(job, "home_unreachable"))) {
         gs_bulk_stop(job, job->why);
     }

@@ -702,7 +702,6 @@ static int prepare_process(struct service *service, struct gs_problem *problem) 
     if (gs_output_start() != 0) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start the threads that write the log");
     }
-    gs_serve_config_warn(&service->config);
     return error == 0 && service->config.is_development
                ? gs_development_prepare(&service->development, &service->config, problem)
                : error;

@@ -231,14 +231,6 @@ static bool is_loopback(const char *address) {
 }
 
 void gs_start_warn_of_settings(const struct gs_serve_config *config, const struct gs_trust *trust) {
-    if (config->two_secrets) {
-        gs_log(GS_LOG_WARNING, "setting_unused",
-               "JWT_SECRET and JWT_SECRET_FILE are both set: JWT_SECRET is used and the file is ignored");
-    }
-    if (config->jwks_unused) {
-        gs_log(GS_LOG_WARNING, "setting_unused",
-               "the GS_JWKS_ settings are ignored, because neither JWT_JWKS_URL nor JWT_JWKS_FILE is set");
-    }
     if (config->has_default_store && config->sql_layout != NULL) {
         gs_log(GS_LOG_WARNING, "setting_unused",
                "GS_SQL_LAYOUT is a setting for PostgreSQL, but DATABASE_URL is not set, so the region runs on SQLite");

@@ -159,7 +159,7 @@ int gs_cli_token(int argc, char **argv) {
     if (argc > 0 && strcmp(argv[0], "revoke") == 0) {
         return gs_cli_token_revoke(argc - 1, argv + 1);
     }
-    struct wanted wanted = {.scopes = "state:read state:write events:read events:write"};
+    struct wanted wanted = {.audience = GS_JWT_AUDIENCE_DEFAULT};
     struct gs_option options[] = {
         {"secret-file", "file containing the HS256 key (default: use JWT_SECRET)", .value = &wanted.secret_file},
         {"key-file", "sign with this Ed25519 key from `globalstate keygen` (see JWT_PUBLIC_KEY_FILE)",
@@ -167,19 +167,26 @@ int gs_cli_token(int argc, char **argv) {
         {"kid", "key id in JWT_KEYS_FILE", .value = &wanted.kid},
         {"jti", "token id, used for revocation (default: random)", .value = &wanted.id},
         {"subject", "identity of the client that uses the token (required)", .value = &wanted.subject},
-        {"scopes", "space-separated scopes; \"admin\" includes all scopes", .value = &wanted.scopes},
+        {"scopes", "space-separated scopes, such as \"state:read state:write\", \"player\" or \"admin\" (required)",
+         .value = &wanted.scopes},
         {"days", "lifetime in days (default 1)", .value = &wanted.days},
         {"minutes", "lifetime in minutes", .value = &wanted.minutes},
         {"delay", "seconds until the token becomes valid (default 0)", .value = &wanted.delay},
         {"aggregate", "restrict the token to aggregates that match a pattern such as player/*; repeatable",
          .value = wanted.patterns, .max = PATTERNS_MAX, .count = &wanted.pattern_count},
         {"issuer", "value of the `iss` claim (see GS_JWT_ISSUER)", .value = &wanted.issuer},
-        {"audience", "value of the `aud` claim (see GS_JWT_AUDIENCE)", .value = &wanted.audience},
+        {"audience", "value of the `aud` claim (default globalstate; see GS_JWT_AUDIENCE)", .value = &wanted.audience},
         {0},
     };
-    gs_options_parse("token", "--subject NAME [--secret-file FILE | --key-file FILE] …", argc, argv, options, NULL, 0);
+    gs_options_parse("token", "--subject NAME --scopes SCOPES [--secret-file FILE | --key-file FILE] …", argc, argv,
+                     options, NULL, 0);
     if (wanted.subject == NULL || wanted.subject[0] == '\0') {
         return gs_cli_usage("token", "--subject is required");
+    }
+    if (wanted.scopes == NULL) {
+        return gs_cli_usage(
+            "token", "--scopes is required: \"player\" for a player, \"admin\" for an operator, or a list such as "
+                     "\"state:read state:write events:read events:write\" for a game server");
     }
     struct life life = {0};
     int status = check(&wanted, &life);

@@ -11,9 +11,12 @@
 
 #include <globalstate/text.h>
 
+#include <errno.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 enum { KEYS_FILE_MAX = 64 * 1024 };
 
@@ -110,9 +113,16 @@ static int read_keys(const struct gs_serve_config *config, struct gs_token_keys 
     return error;
 }
 
+const char *gs_deny_file_default(const char *data_dir, char ret_path[PATH_MAX]) {
+    (void)snprintf(ret_path, PATH_MAX, "%s/denied", data_dir);
+    return ret_path;
+}
+
 static int read_denied(const struct gs_serve_config *config, struct gs_token_keys *keys, struct gs_problem *problem) {
-    const char *path = config->jwt_deny_file;
-    if (path == NULL) {
+    char usual[PATH_MAX];
+    const char *path =
+        config->jwt_deny_file != NULL ? config->jwt_deny_file : gs_deny_file_default(config->data_dir, usual);
+    if (config->jwt_deny_file == NULL && access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR)) {
         return 0;
     }
     struct gs_buffer text = {0};
@@ -130,11 +140,27 @@ static int read_denied(const struct gs_serve_config *config, struct gs_token_key
     return error;
 }
 
-static void warn_if_weak(const char *which, struct gs_slice secret) {
+/* gs_auth_init reports a secret that is too short. */
+static int check_strength(const char *which, struct gs_slice secret, struct gs_problem *problem) {
     const char *weakness = secret.length >= GS_JWT_SECRET_MIN ? gs_secret_weakness(secret) : NULL;
-    if (weakness != NULL) {
-        gs_log(GS_LOG_WARNING, "secret_weak", "%s %s, so it can be guessed", which, weakness);
+    return weakness == NULL
+               ? 0
+               : gs_problem_set(problem, GS_EINVAL, NULL,
+                                "%s %s, so it can be guessed; replace it in every region with the output of "
+                                "`head -c 48 /dev/urandom | base64`, and issue new tokens",
+                                which, weakness);
+}
+
+static int check_secrets(const struct gs_serve_config *config, const struct gs_auth_config *auth,
+                         struct gs_problem *problem) {
+    int error = check_strength(config->jwt_secret != NULL ? "JWT_SECRET" : "the secret in JWT_SECRET_FILE",
+                               auth->secret, problem);
+    for (uint32_t i = 0; error == 0 && i < auth->key_count; i++) {
+        if (auth->keys[i].algorithm == GS_JWT_HS256) {
+            error = check_strength("a secret in JWT_KEYS_FILE", auth->keys[i].bytes, problem);
+        }
     }
+    return error;
 }
 
 int gs_token_keys_read(const struct gs_serve_config *config, struct gs_token_keys *ret_keys,
@@ -151,15 +177,11 @@ int gs_token_keys_read(const struct gs_serve_config *config, struct gs_token_key
     if (error == 0) {
         error = read_public_key(config, ret_keys, problem);
     }
-    for (uint32_t i = 0; error == 0 && i < ret_keys->auth.key_count; i++) {
-        warn_if_weak("a secret in JWT_KEYS_FILE",
-                     ret_keys->keys[i].algorithm == GS_JWT_HS256 ? ret_keys->keys[i].bytes : (struct gs_slice){0});
-    }
     if (error == 0) {
         error = read_secret(config, ret_keys, problem);
     }
     if (error == 0 && !config->auth_off && !config->is_development) {
-        warn_if_weak("the token secret", ret_keys->auth.secret);
+        error = check_secrets(config, &ret_keys->auth, problem);
     }
     return error == 0 ? read_denied(config, ret_keys, problem) : error;
 }

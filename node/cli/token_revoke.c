@@ -9,6 +9,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
+#include "node/cli/token_keys.h"
 
 #include <globalstate/json.h>
 #include <globalstate/text.h>
@@ -16,12 +17,13 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 enum { IDS_MAX = 64, CLAIMS_DEPTH = 8 };
 
-static const char usage_line[] = "revoke --deny-file FILE [--jti ID]… [TOKEN]… (\"-\": a token from standard input)";
+static const char usage_line[] = "revoke [--deny-file FILE] [--jti ID]… [TOKEN]… (\"-\": a token from standard input)";
 
 /* What the claims of a token say. Its signature is not looked at: who revokes need not have the key. */
 static int read_claims(struct gs_slice token, struct gs_buffer *claims, struct gs_problem *problem) {
@@ -142,19 +144,26 @@ static int update(const char *path, const struct gs_buffer *lines, struct gs_pro
     return error;
 }
 
+static const char *read_setting(const char *name, const char *fallback) {
+    const char *value = getenv(name);
+    return value != NULL && value[0] != '\0' ? value : fallback;
+}
+
 int gs_cli_token_revoke(int argc, char **argv) {
-    const char *path = NULL;
+    char usual[PATH_MAX];
+    const char *path =
+        read_setting("JWT_DENY_FILE", gs_deny_file_default(read_setting("GS_DATA_DIR", GS_DATA_DIR_DEFAULT), usual));
     const char *ids[IDS_MAX];
     const char *tokens[IDS_MAX];
     uint32_t id_count = 0;
     struct gs_option options[] = {
-        {"deny-file", "the JWT_DENY_FILE that every node of every shard reads; created if missing (required)",
+        {"deny-file", "the deny list; created if missing (default: JWT_DENY_FILE, or `denied` in GS_DATA_DIR)",
          .value = &path},
         {"jti", "id of a token to revoke; repeatable", .value = ids, .max = IDS_MAX, .count = &id_count},
         {0},
     };
     const uint32_t token_count = gs_options_parse("token", usage_line, argc, argv, options, tokens, IDS_MAX);
-    if (path == NULL || token_count + id_count == 0) {
+    if (token_count + id_count == 0) {
         return gs_cli_usage("token", "%s", usage_line);
     }
     struct gs_buffer lines = {0};
@@ -173,7 +182,7 @@ int gs_cli_token_revoke(int argc, char **argv) {
     if (error != 0) {
         return gs_cli_fail("token", "%s", problem.detail);
     }
-    gs_print("%u revoked in %s; send SIGHUP to the nodes to apply the change\n", (unsigned)(token_count + id_count),
-             path);
+    gs_print("%u revoked in %s; give every node this list, and send SIGHUP to apply the change\n",
+             (unsigned)(token_count + id_count), path);
     return 0;
 }

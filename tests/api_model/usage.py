@@ -3,7 +3,7 @@ import re
 from typing import Any, Iterator
 from urllib.parse import parse_qs
 
-CLIENT_SCOPES = ("state:read", "state:write", "events:read", "events:write")
+CLIENT_SCOPES = ("state:read", "state:write", "events:read", "events:write", "events:consume")
 ROUTES_WITH_PARAMETERS = ("GET /state/{type}/{id}/entries",)  # each parameter is another kind of read
 EXEMPT = {
     "GET /analytics/events": "estimates for the whole node",

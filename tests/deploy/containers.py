@@ -247,7 +247,7 @@ class Kubernetes(Case):
         program = str(engine.root / "usr/bin/globalstate")
         (path / "trust").write_text(tool(program, "keygen", "--region", self.settings["GS_REGION"], "--out",
                                          str(path / "key")))
-        (path / "jwt-secret").write_text("a secret of at least thirty-two bytes")
+        (path / "jwt-secret").write_text("a key of at least thirty-two bytes")
         (path / "database-url").write_text(f"postgres://game:password@{database}")
         self.token = tool(program, "token", "--secret-file", str(path / "jwt-secret"), "--subject", "operator",
                           "--scopes", "admin").strip()

@@ -169,6 +169,12 @@ class Cases:
         self.proxy.wait_logged("/state/player/close")
         self.assertNotIn("BADREQ", self.proxy.log())
 
+    def test_only_loopback_reads_the_metrics_by_default(self):
+        self.start(GS_PROXY_FORWARDED_FROM="127.0.0.2")
+        balancer = self.connect("127.0.0.2")
+        for client, status in (("192.0.2.7", 403), ("2001:db8::1", 403), ("::1", 200), ("127.0.0.1", 200)):
+            self.assertEqual(self.get("/metrics", balancer, **{"X-Forwarded-For": client})[0], status, client)
+
     def test_only_listed_load_balancers_name_the_client(self):
         self.start(GS_PROXY_FORWARDED_FROM="127.0.0.2 198.51.100.0/24", GS_PROXY_METRICS_FROM="192.0.2.7")
         balancer, stranger = self.connect("127.0.0.2"), self.connect()

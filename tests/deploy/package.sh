@@ -69,7 +69,8 @@ chown root:globalstate /etc/globalstate/*
 chmod 640 /etc/globalstate/*
 sed -i 's/^GS_REGION=.*/GS_REGION=eu-west/' /etc/globalstate/globalstate.env
 install -d -o globalstate -g globalstate -m 700 /var/lib/globalstate /run/globalstate
-token=$(globalstate token --secret-file /etc/globalstate/jwt-secret --subject test)
+token=$(globalstate token --secret-file /etc/globalstate/jwt-secret --subject test \
+    --scopes "state:read state:write events:read events:write")
 
 # What systemd does with the unit: its user, its settings, its socket for readiness.
 start() {

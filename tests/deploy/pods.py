@@ -299,7 +299,7 @@ def run_in_sandbox(logs, program, *cases):
     tool("bash", str(ROOT / "deploy/container/assemble.sh"), PROGRAM, "/run/image")
     cluster.load_image("/run/image", [IMAGE + ":1", IMAGE + ":2"], declared_config())
     kubectl("label", "namespace", "default", "pod-security.kubernetes.io/enforce=restricted")
-    secret = write("secret/jwt-secret", "a secret of at least thirty-two bytes")
+    secret = write("secret/jwt-secret", "a key of at least thirty-two bytes")
     own, peer = (tool(PROGRAM, "keygen", "--region", region, "--out", str(HOME / key))
                  for region, key in (("eu-west", "secret/key"), ("us-east", "peer.key")))
     write("secret/trust", own + peer)

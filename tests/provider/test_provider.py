@@ -339,6 +339,8 @@ class Provider(unittest.TestCase):
         for settings, status, words in (
                 ({"GS_JWKS_ISSUER": None}, 2, "GS_JWKS_ISSUER: is required"),
                 ({"GS_JWKS_AUDIENCE": ""}, 2, "GS_JWKS_AUDIENCE: is required"),
+                ({"GS_JWKS_AUDIENCE": "upid:a,envName:production"}, 2, "players of every Unity game"),
+                (no_url, 2, "GS_JWKS_ISSUER: has no effect"),
                 ({"JWT_JWKS_FILE": "x"}, 2, "set only one"), ({"GS_JWKS_REFRESH": "0"}, 2, "from 1 to 86400"),
                 ({"JWT_JWKS_URL": "http://login.invalid/jwks"}, 2, "must be an https URL"),
                 ({"JWT_JWKS_URL": "http://127.0.0.1@login.invalid/"}, 2, "must be an https URL"),
@@ -358,10 +360,8 @@ class Provider(unittest.TestCase):
             self.node.extra = {"JWT_PUBLIC_KEY_FILE": self.file("public", text)}
             self.node.start()
             self.assertEqual(self.status(self.token("ed", {"kid": "k" * 100}, scope="admin", aud=None)), ADMIN)
-            self.assertNotIn("audience_unchecked", self.node.log())
-            for audience in ("mail", "shop"):
-                self.assertEqual(self.status(self.token("ed", scope="admin", aud=audience)), ADMIN)
-            self.assertEqual(self.node.log().count("audience_unchecked"), 1)
+            self.assertEqual([self.status(self.token("ed", scope="admin", aud=audience))
+                              for audience in ("mail", "globalstate")], [REJECTED, ADMIN])
             self.node.stop()
 
 

@@ -110,7 +110,6 @@ class Table(unittest.TestCase):
             self.assertEqual((status(own, {"sub": "other"}), status(own, foreign)), (403, 401))
             if server:
                 self.assertEqual(status("/cluster", server), 200)
-            self.assertNotIn("audience_shared", node.log())
 
     def test_every_row(self):
         table = read_table()
@@ -118,10 +117,6 @@ class Table(unittest.TestCase):
         for name, row in table.items():
             with self.subTest(name):
                 self.check(row, **SHAPES[name])
-
-    def test_an_audience_of_all_unity_games_is_reported(self):
-        with self.node(read_table()["Unity Authentication"], GS_JWKS_AUDIENCE="upid:a,envName:production") as node:
-            self.assertIn("audience_shared", node.log())
 
 
 if __name__ == "__main__":

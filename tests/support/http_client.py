@@ -1,7 +1,7 @@
 """Raw HTTP/1.1 over sockets, for tests: sends exactly the bytes it is given, and reads answers strictly."""
 import base64, hashlib, hmac, json, socket, subprocess, time
 
-SECRET = "a secret of the tests, 32 bytes or more"
+SECRET = "the HS256 key of the tests, with 32 bytes or more"
 KEEPALIVE_SECONDS_MAX = 120  # keep-alive messages restart a socket's timeout, so a wait on a stream needs its own limit
 
 

@@ -113,7 +113,7 @@ class Report(unittest.TestCase):
             self.write(kind, **{id: [assign("/info/seen", time)] for id in players})
             self.write(kind, z=[assign("/info/hand", kind)], match=[op("add", path="/players", value=kind)])
         succeed(self.node.call("DELETE", f"/state/{self.name}/match"))
-        output = self.command("--yes")
+        output = self.command("--yes", "--no-follow")
         self.assertRegex(output, r"uncertain: .*/z /info/hand.* more in \w+ /info: overwritten \(--json lists all 10")
         self.assertRegex(self.command("--yes", "--follow"),
                          r"uncertain: \w+/match.*: deleted_aggregate; .* --keep \S+\n")
@@ -162,7 +162,8 @@ class Report(unittest.TestCase):
         self.assertRegex(self.command("--dry-run", "--follow", "--keep", "giv"), r"giv matches no .* --keep give\?")
         self.assertNotIn("matches no", self.command("--dry-run", "--follow", "--keep", "give", status=1))
         self.assertIn("2 dependent", self.command("--dry-run"))
-        self.assertRegex(self.command("--yes", "--no-consequences"), r"--until \S+\n.* skipped the search\nCanceled 1")
+        self.assertRegex(self.command("--yes", "--no-follow", "--no-consequences"),
+                         r"--until \S+\n.* skipped the search\nCanceled 1")
 
     def test_take_back(self) -> None:
         """The run needs several requests, and an earlier run had the same reason."""

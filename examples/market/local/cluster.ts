@@ -79,7 +79,7 @@ export class Cluster {
 
     /** Returns a client for the region's game server. It has no other region to fail over to. */
     async connect(region: Region): Promise<GlobalState> {
-        const scopes = "state:read state:write events:read events:write";
+        const scopes = "state:read state:write events:read events:write events:consume";
         return this.#client(region, await this.#token(`game-${region.name}`, scopes));
     }
 

@@ -224,7 +224,6 @@ void gs_machine_check(const char *path, struct gs_buffer *out) {
         become_service_user(out);
     }
     if (error == 0 && read_settings(&config, out)) {
-        gs_serve_config_warn(&config);
         check_start(&config, out);
         check_disks(&config, is_package, out);
         check_addresses(&config, out);

@@ -76,9 +76,6 @@ void gs_proxy_check(const char *path, struct gs_slice node, struct gs_buffer *ou
     if (error == 0 && address.length > 0 && address.bytes[0] == '1' && gs_slice_compare(target, address) != 0) {
         FINDING(out, "proxy_unusable", "GS_PROXY_NODE is %.*s, but SERVER_ADDR is %.*s", TEXT(target), TEXT(address));
     }
-    if (error == 0 && gs_settings_find(gs_contents_of(&text), "GS_PROXY_METRICS_FROM").length == 0) {
-        FINDING(out, "metrics_public", "the proxy serves /metrics to every address");
-    }
     if (gs_settings_find(node, "GS_TRUSTED_PROXIES").length == 0) {
         FINDING(out, "proxy_unusable", "the region has a proxy, but GS_TRUSTED_PROXIES does not list it");
     }

@@ -279,7 +279,7 @@ static int create_token(struct setup *setup) {
                                          .scope = "admin",
                                          .id = sodium_bin2hex(id, sizeof id, random, sizeof random),
                                          .issuer = claims[0][0] != '\0' ? claims[0] : NULL,
-                                         .audience = claims[1][0] != '\0' ? claims[1] : NULL,
+                                         .audience = claims[1][0] != '\0' ? claims[1] : GS_JWT_AUDIENCE_DEFAULT,
                                          .issued_s = now_s,
                                          .expires_s = now_s + (int64_t)TOKEN_DAYS * 86400};
     int error = gs_file_read_secret(path_of(setup, ".", "jwt-secret"), &secret, &setup->problem);

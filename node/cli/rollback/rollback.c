@@ -32,7 +32,7 @@ struct command {
     struct gs_event_filter filter;
     struct gs_rollback_options options;
     uint64_t connections;
-    bool is_dry_run, is_confirmed, wants_json, accepts_erasures;
+    bool is_dry_run, is_confirmed, wants_json, accepts_erasures, keeps_dependents;
     struct gs_buffer json;
     struct gs_found_events found;
     bool has_failures;
@@ -243,6 +243,19 @@ static int cancel_found(struct command *command) {
     return status;
 }
 
+/* Returns true if an event depends on the matches, or if the search fails. */
+static bool may_have_dependents(struct command *command) {
+    struct gs_rollback_run run = {.options = &command->options, .found = &command->found};
+    while (gs_shards_next(&command->shards)) {
+        if (command->found.shards[command->shards.current.index].matches.count > 0) {
+            gs_shards_record(&command->shards, gs_rollback_trace(&command->shards, &command->found, &run));
+        }
+    }
+    const bool any = run.report.consequences.count > 0 || run.report.consequences.is_incomplete;
+    gs_rollback_report_close(&run.report);
+    return any;
+}
+
 static int roll_back(struct command *command) {
     struct gs_shards *shards = &command->shards;
     int status = gs_shards_select_all(shards);
@@ -263,8 +276,15 @@ static int roll_back(struct command *command) {
         gs_rollback_suggest_filter(shards, &command->filter);
         gs_rollback_report_write_json(&(struct gs_rollback_report){0}, &command->json);
     }
-    command->is_dry_run |= is_refused;
+    const bool needs_choice =
+        !command->is_dry_run && !command->options.follows && !command->keeps_dependents && may_have_dependents(command);
+    command->is_dry_run |= is_refused || needs_choice;
     status = command->found.count > 0 ? cancel_found(command) : 0;
+    if (needs_choice) {
+        status =
+            gs_cli_fail("rollback", "nothing was changed, because later events may depend on these; add --follow to "
+                                    "cancel them too, or --no-follow to leave them in effect");
+    }
     if (is_refused) {
         status =
             gs_cli_fail("rollback", "nothing was changed, because the subject could keep a gain from an event that an "
@@ -333,8 +353,12 @@ static int check_arguments(const struct command *command) {
     if (filter->taken_back != NULL && (filter->taken_back[0] == '\0' || filter->event_type != NULL)) {
         return gs_cli_usage("rollback", "--take-back needs the reason of an earlier run, and excludes --event-type");
     }
-    if (command->options.skips_search && command->options.follows) {
-        return gs_cli_usage("rollback", "--follow needs the search that --no-consequences skips");
+    if (command->options.follows && command->keeps_dependents) {
+        return gs_cli_usage("rollback", "--follow and --no-follow cannot be used together");
+    }
+    if (command->options.skips_search && !command->keeps_dependents) {
+        return gs_cli_usage("rollback",
+                            "--no-consequences skips the search for dependent events, so it needs --no-follow");
     }
     if (!command->is_dry_run && !command->is_confirmed && command->wants_json) {
         return gs_cli_usage("rollback", "--json needs --yes or --dry-run");
@@ -363,11 +387,13 @@ int gs_cli_rollback(int argc, char **argv) {
         {"yes", "do not ask for confirmation", .flag = &command.is_confirmed},
         {"follow", "also cancel the later events that could not have happened without these",
          .flag = &command.options.follows},
+        {"no-follow", "leave those events in effect; if there are any, one of these two options is required",
+         .flag = &command.keeps_dependents},
         {"keep", "never follow into events of this type (repeatable)", .value = kept_types,
          .max = GS_CONSEQUENCES_KEPT_TYPES_MAX, .count = &command.options.kept_type_count},
         {"keep-timers", "neither remove nor restore timers, so that a canceled run is not repeated",
          .flag = &command.options.keeps_timers},
-        {"no-consequences", "skip the search for dependent events and other consequences",
+        {"no-consequences", "with --no-follow, skip the search for dependent events and other consequences",
          .flag = &command.options.skips_search},
         {"take-back", "cancel the period's rollbacks that have this reason", .value = &command.filter.taken_back},
         {"despite-erasures", "with --subject, proceed although an erasure may leave the subject a gain",

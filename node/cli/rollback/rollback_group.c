@@ -247,7 +247,7 @@ static bool hold_blocked(struct task *task, struct part *part) {
     }
     for (struct gs_items each = list_aggregates(task); gs_items_next(&each);) {
         struct gs_found_aggregate *aggregate = find_aggregate(*part, each.value);
-        if (aggregate != NULL && has_code(each.value, "insufficient_rights")) {
+        if (aggregate != NULL && (has_code(each.value, "insufficient_rights") || has_code(each.value, "forbidden"))) {
             aggregate->is_blocked = false;
             aggregate->obstacle =
                 has_stuck ? (struct gs_slice){0} : gs_map_text(gs_map_get(each.value, "obstacle"), "detail");
@@ -289,7 +289,8 @@ static void cancel_part(struct task *task, struct part part, bool seeks_blocked)
         return;
     }
     const bool lacks_home = gs_bulk_has_code(&task->job, "home_unreachable");
-    const bool lacks_rights = gs_bulk_has_code(&task->job, "insufficient_rights");
+    const bool breaks_limit =
+        gs_bulk_has_code(&task->job, "insufficient_rights") || gs_bulk_has_code(&task->job, "forbidden");
     if (part.count == 1 || (lacks_home && count_fitting(task, part, 1) == part.count)) {
         reject_part(task, part);
         return;
@@ -301,7 +302,7 @@ static void cancel_part(struct task *task, struct part part, bool seeks_blocked)
     }
     uint32_t front = is_marked ? separate_blocked(part) : 0;
     /* An unreachable region does not show in the plan, and may block the cause of any event in its cluster. */
-    if (task->run->options->follows && !is_marked && (lacks_home || (lacks_rights && task->holds))) {
+    if (task->run->options->follows && !is_marked && (lacks_home || (breaks_limit && task->holds))) {
         front = find_border(part);
         if (front == 0) {
             reject_part(task, part);

@@ -2,7 +2,7 @@
 /** Requests to this node, with the token that this tab was opened with. */
 import { parse, stringify, time, violated } from "./format.js";
 
-/** @typedef {"state:read"|"state:write"|"events:read"|"events:write"|"sync:read"|"sync:write"|"audit:read"|"admin"} Scope */
+/** @typedef {"state:read"|"state:write"|"events:read"|"events:write"|"events:consume"|"sync:read"|"sync:write"|"audit:read"|"admin"} Scope */
 
 const KEY = "globalstate-token";
 

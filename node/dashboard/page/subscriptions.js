@@ -1,6 +1,6 @@
 // @ts-check
 /** Services that work through this region's events: how far behind they are, and what they could not do. */
-import { at, call, every, get } from "./api.js";
+import { at, call, every, get, may } from "./api.js";
 import { ask } from "./ask.js";
 import { h, show } from "./dom.js";
 import { ago, count, duration, list, number } from "./format.js";
@@ -43,7 +43,7 @@ export async function subscriptions(root, signal, parts) {
       current && h("section", { class: "panel", "data-key": current.name }, h("h2", null, current.name),
         h("p", { class: "quiet" }, `A worker must acknowledge events within ${duration(current.ackSeconds)}. A failed event is ${current.retries > 0 ? `retried ${count(current.retries, "time")} and then dead-lettered` : "dead-lettered immediately"}.`, current.gone > 0 && ` Retention removed ${count(current.gone, "event")} before delivery.`),
         parked ? [h("ul", { class: "failures" }, parked.events.slice(0, 50).map((/** @type {any} */ event) => failure(event, parked.parked.find((/** @type {any} */ one) => one.eventId === event.eventId)))),
-          h("div", null, h("button", { onclick: retry(current) }, "Redeliver …"))] : h("p", null, "There are no dead-lettered events.")));
+          may("events:consume") && h("div", null, h("button", { onclick: retry(current) }, "Redeliver …"))] : h("p", null, "There are no dead-lettered events.")));
   }
   await every(2000, signal, look);
 }

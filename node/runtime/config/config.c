@@ -128,8 +128,9 @@ static const struct {
     [DATABASE_URL] = {"DATABASE_URL", "database-url", NULL,
                       "sqlite:PATH or postgres://… (default: SQLite in the data directory)",
                       .section = "Basic settings"},
-    [DATA_DIR] = {"GS_DATA_DIR", "data-dir", "data", "directory for the SQLite store and the node's other files"},
-    [JWT_SECRET] = {"JWT_SECRET", "jwt-secret", NULL, "HS256 key of at least 32 bytes"},
+    [DATA_DIR] = {"GS_DATA_DIR", "data-dir", GS_DATA_DIR_DEFAULT,
+                  "directory for the SQLite store and the node's other files"},
+    [JWT_SECRET] = {"JWT_SECRET", "jwt-secret", NULL, "random HS256 key of at least 32 bytes"},
     [JWT_SECRET_FILE] = {"JWT_SECRET_FILE", "jwt-secret-file", NULL,
                          "file containing the HS256 key; reloaded on SIGHUP"},
     [SERVER_ADDR] =
@@ -149,10 +150,13 @@ static const struct {
                              "file containing an Ed25519 public key, as base64 or PEM", .section = "Tokens"},
     [JWT_KEYS_FILE] = {"JWT_KEYS_FILE", "jwt-keys-file", NULL,
                        "token keys, one `KID HS256|EdDSA BASE64` per line; reloaded on SIGHUP"},
-    [JWT_DENY_FILE] = {"JWT_DENY_FILE", "jwt-deny-file", NULL,
-                       "revoked tokens (`globalstate token revoke`), one `JTI [EXPIRES]` per line; reloaded on SIGHUP"},
+    [JWT_DENY_FILE] =
+        {"JWT_DENY_FILE", "jwt-deny-file", NULL,
+         "revoked tokens, one `JTI [EXPIRES]` per line; reloaded on SIGHUP (default: `denied` in the data "
+         "directory, if it exists)"},
     [JWT_ISSUER] = {"GS_JWT_ISSUER", "jwt-issuer", NULL, "required `iss` claim"},
-    [JWT_AUDIENCE] = {"GS_JWT_AUDIENCE", "jwt-audience", NULL, "required `aud` claim"},
+    [JWT_AUDIENCE] = {"GS_JWT_AUDIENCE", "jwt-audience", NULL,
+                      "required `aud` claim (default: globalstate, or no such claim)"},
     [AUTH] = {"GS_AUTH", "auth", "on", "off disables authentication and allows only loopback addresses"},
     [PLAYER_ID_SUBJECTS] = {"GS_PLAYER_ID_SUBJECTS", "player-id-subjects", "off",
                             "on: a `sub` in the form of a player id is that id; only if players cannot choose a `sub`"},
@@ -912,21 +916,17 @@ static int check_cluster(const struct gs_serve_config *config, struct gs_problem
                : check_value(CLUSTER, name, problem);
 }
 
-void gs_serve_config_warn(const struct gs_serve_config *config) {
-    if (config->jwks.audience != NULL && strstr(config->jwks.audience, "envName:") != NULL) {
-        gs_log(
-            GS_LOG_WARNING, "audience_shared",
-            "GS_JWKS_AUDIENCE lists an envName, which admits the players of every Unity game that has an environment "
-            "of that name; list envId:ENVIRONMENT_ID instead");
-    }
-}
-
 static int read_jwks(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
     const char *url = optional(values, JWKS_URL);
     const char *file = optional(values, JWKS_FILE);
     if (url == NULL && file == NULL) {
-        config->jwks_unused = optional(values, JWKS_ISSUER) != NULL || optional(values, JWKS_AUDIENCE) != NULL ||
-                              optional(values, JWKS_SCOPE_PREFIX) != NULL || optional(values, JWKS_CA_FILE) != NULL;
+        for (enum setting i = JWKS_ISSUER; i <= JWKS_CA_FILE; i++) {
+            if (is_set(values, i)) {
+                return gs_problem_set(
+                    problem, GS_EINVAL, settings[i].name,
+                    "has no effect without JWT_JWKS_URL or JWT_JWKS_FILE; set one of them, or remove this setting");
+            }
+        }
         return 0;
     }
     if (url != NULL && file != NULL) {
@@ -937,6 +937,11 @@ static int read_jwks(const char *values[SETTING_COUNT], struct gs_serve_config *
         return gs_problem_set(problem, GS_EINVAL, settings[JWKS_URL].name,
                               "must be an https URL such as https://login.example.com/.well-known/jwks.json; http is "
                               "allowed only for a loopback address");
+    }
+    if (values[JWKS_AUDIENCE] != NULL && strstr(values[JWKS_AUDIENCE], "envName:") != NULL) {
+        return gs_problem_set(problem, GS_EINVAL, settings[JWKS_AUDIENCE].name,
+                              "lists an envName, which admits the players of every Unity game that has an environment "
+                              "of that name; list envId:ENVIRONMENT_ID instead");
     }
     config->jwks.url = url;
     config->jwks.file = file;
@@ -952,10 +957,14 @@ static int read_auth(const char *values[SETTING_COUNT], struct gs_serve_config *
     if (strcmp(mode, "on") != 0 && strcmp(mode, "off") != 0) {
         return gs_problem_set(problem, GS_EINVAL, settings[AUTH].name, "\"%s\" is neither on nor off", mode);
     }
+    if (values[JWT_SECRET] != NULL && values[JWT_SECRET_FILE] != NULL) {
+        return gs_problem_set(
+            problem, GS_EINVAL, settings[JWT_SECRET_FILE].name,
+            "cannot be combined with JWT_SECRET; set only one of them, and list further keys in JWT_KEYS_FILE");
+    }
     config->auth_off = strcmp(mode, "off") == 0;
     config->jwt_secret = values[JWT_SECRET];
-    config->jwt_secret_file = values[JWT_SECRET] == NULL ? values[JWT_SECRET_FILE] : NULL;
-    config->two_secrets = values[JWT_SECRET] != NULL && values[JWT_SECRET_FILE] != NULL;
+    config->jwt_secret_file = values[JWT_SECRET_FILE];
     config->jwt_public_key_file = values[JWT_PUBLIC_KEY_FILE];
     config->jwt_keys_file = values[JWT_KEYS_FILE];
     config->jwt_deny_file = values[JWT_DENY_FILE];

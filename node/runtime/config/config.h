@@ -13,6 +13,8 @@
 
 #include <globalstate/memory.h>
 
+#define GS_DATA_DIR_DEFAULT "data"
+
 enum { GS_SEEDS_MAX = 63, GS_ADVICE_SIZE = 900 };
 
 enum { GS_SUSPEND_AFTER_MIN_MS = 5000, GS_FENCE_AFTER_MIN_MS = 2000 };
@@ -52,20 +54,18 @@ struct gs_serve_config {
     const char *trust_file;
     const char *key_text, *trust_text; /* GS_KEY and GS_TRUST, or NULL; with one of them, its file is NULL */
     const char *jwt_secret;            /* NULL if none is given */
-    const char *jwt_secret_file;       /* NULL if none is given, or the secret itself is */
-    bool two_secrets;                  /* both were given */
+    const char *jwt_secret_file;       /* NULL if none is given; excludes `jwt_secret` */
     const char *jwt_public_key_file;   /* NULL if none is given */
     const char *jwt_keys_file;         /* NULL if none is given */
-    const char *jwt_deny_file;         /* NULL if none is given */
+    const char *jwt_deny_file;         /* NULL: the default file in `data_dir` */
     const char *jwt_issuer;            /* NULL: not checked */
-    const char *jwt_audience;          /* NULL: not checked */
+    const char *jwt_audience;          /* NULL: the default, which tokens may omit */
     struct {
         const char *url, *file;             /* at most one; without either, all members are NULL */
         const char *issuer, *audience;      /* required with `url` or `file` */
         const char *scope_prefix, *ca_file; /* may be NULL */
         uint64_t refresh_s;
     } jwks;
-    bool jwks_unused; /* a GS_JWKS_ setting was given without a URL or file */
     bool auth_off;
     uint32_t http_threads;
     uint32_t http_connections;
@@ -128,8 +128,6 @@ uint64_t gs_serve_config_memory_bytes(void);
 void gs_serve_config_trim(int argc, char **argv);
 /* True if a setting has the flag `--name`. */
 bool gs_serve_config_has_flag(const char *name);
-/* Logs the settings that are valid but unsafe. */
-void gs_serve_config_warn(const struct gs_serve_config *config);
 /* Sets the data directory, which is borrowed, and the paths that depend on it. GS_ENOMEM. */
 int gs_serve_config_set_data_dir(struct gs_serve_config *config, const char *data_dir);
 void gs_serve_config_close(struct gs_serve_config *config);

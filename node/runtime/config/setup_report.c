@@ -83,8 +83,7 @@ static void write_settings(const struct gs_serve_config *config, struct gs_buffe
                  {"GS_JWKS_SCOPE_PREFIX", config->jwks.scope_prefix},
                  {"GS_JWT_AUDIENCE", config->jwt_audience},
                  {"GS_JWT_ISSUER", config->jwt_issuer},
-                 {"GS_PLAYER_ID_SUBJECTS", config->trusts_id_subjects ? "on" : "off"},
-                 {"JWT_DENY_FILE", config->jwt_deny_file != NULL ? "set" : ""}};
+                 {"GS_PLAYER_ID_SUBJECTS", config->trusts_id_subjects ? "on" : "off"}};
     gs_json_object(out, "settings");
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         write_text(texts[i].name, gs_characters_of(texts[i].text != NULL ? texts[i].text : ""), out);

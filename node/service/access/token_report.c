@@ -5,15 +5,6 @@
 #include "node/service/access/provider.h"
 #include "node/service/context.h"
 
-static void warn_of_audience(struct gs_token_reports *reports) {
-    if (!atomic_load_explicit(&reports->has_warned_of_audience, memory_order_relaxed) &&
-        !atomic_exchange(&reports->has_warned_of_audience, true)) {
-        gs_log(GS_LOG_WARNING, "audience_unchecked",
-               "a token with the claim \"aud\" was accepted, but GS_JWT_AUDIENCE is not set: tokens for other services "
-               "that share the key are valid here too; set GS_JWT_AUDIENCE");
-    }
-}
-
 static void count_and_log(const struct gs_request *request, enum gs_token_flaw flaw) {
     struct gs_token_reports *reports = &request->service->token_reports;
     const uint64_t now_ms = gs_mono_ms();
@@ -29,9 +20,6 @@ static void count_and_log(const struct gs_request *request, enum gs_token_flaw f
 int gs_token_report(const struct gs_request *request, struct gs_slice token, int error,
                     const struct gs_jwt_outcome *outcome, struct gs_fault *fault) {
     if (error == 0) {
-        if (outcome->audience_ignored) {
-            warn_of_audience(&request->service->token_reports);
-        }
         return 0;
     }
     if (error == GS_ENOMEM) {

@@ -16,7 +16,6 @@ enum { GS_TOKEN_LOG_PAUSE_MS = 1000 }; /* the minimum time between two log lines
 struct gs_token_reports {
     _Atomic uint64_t rejected[GS_FLAW_COUNT];
     _Atomic uint64_t next_line_ms[GS_FLAW_COUNT]; /* the monotonic time at which each reason may be logged again */
-    atomic_bool has_warned_of_audience;
 };
 
 /* Reports the verification of `token` in the metrics and the process log. `error` and `outcome` are the results of

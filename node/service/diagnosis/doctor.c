@@ -42,7 +42,6 @@ static const struct {
     {"GS_MAX_SKEW", "some regions quarantine events that others apply"},
     {"GS_JWT_AUDIENCE", "a token that one region accepts can get 401 in another"},
     {"GS_JWT_ISSUER", "a token that one region accepts can get 401 in another"},
-    {"JWT_DENY_FILE", "a region without it needs a restart to revoke a token"},
 };
 
 static struct gs_slice setup_of(const struct gs_region_report *report, const char *member) {

@@ -227,6 +227,24 @@ static int make_write(struct rollback *rollback, struct gs_fault *fault) {
     return make_idempotency(rollback, &write->idempotency, fault);
 }
 
+static bool may_break_rules(const struct rollback *rollback) {
+    return gs_principal_has(rollback->request->principal, GS_SCOPE_ADMIN);
+}
+
+/* Checks the plan for one aggregate. The core also checks its bounds, but a broken bound would look like a rule here.
+ */
+static int find_obstacle(const struct rollback *rollback, struct gs_problem *problem) {
+    const struct gs_rollback_plan *plan = &rollback->plan;
+    int error = gs_rollback_check_size(plan, problem);
+    if (error != 0 || (!rollback->dry && may_break_rules(rollback))) {
+        return error;
+    }
+    error = gs_rollback_check_bounds(plan, problem);
+    return error != 0 || may_break_rules(rollback)
+               ? error
+               : gs_rollback_check_rules(&rollback->look.past, rollback->type, plan, NULL, problem);
+}
+
 static int write_plan(const struct rollback *rollback, struct gs_buffer *out) {
     const struct gs_rollback_plan *plan = &rollback->plan;
     struct gs_past_filter filter = gs_look_filter(rollback->request);
@@ -244,7 +262,7 @@ static int write_plan(const struct rollback *rollback, struct gs_buffer *out) {
     }
     gs_rollback_write_kept(plan, out);
     struct gs_problem obstacle = {0};
-    if (gs_rollback_check_size(plan, &obstacle) == 0 && gs_rollback_check_bounds(plan, &obstacle) == GS_ENOMEM) {
+    if (find_obstacle(rollback, &obstacle) == GS_ENOMEM) {
         return GS_ENOMEM;
     }
     gs_rollback_write_obstacle(&obstacle, out);
@@ -338,7 +356,7 @@ static int make_plan(struct rollback *rollback, struct gs_fault *fault) {
     if (error == 0 && gs_rollback_plan_is_empty(plan)) {
         error = gs_rollback_reject_unchanged(plan, &fault->problem);
     }
-    error = error != 0 || rollback->dry ? error : gs_rollback_check_size(plan, &fault->problem);
+    error = error != 0 || rollback->dry ? error : find_obstacle(rollback, &fault->problem);
     return error == GS_EGONE ? gs_look_gone(&rollback->look, rollback->type, rollback->id, fault) : error;
 }
 
@@ -471,6 +489,7 @@ static int plan_set(struct rollback *rollback, const struct gs_past *past, struc
         error = gs_consequences_extend(&found, &goal, problem);
     }
     rollback->set.is_dry_run = rollback->dry;
+    rollback->set.may_break_rules = may_break_rules(rollback);
     rollback->set.difference_bytes = limit_differences(rollback->request);
     error = error != 0 ? error : gs_rollback_set_plan(&rollback->set, past, &goal, problem);
     gs_consequences_close(&found);

@@ -5,6 +5,7 @@
 #include "node/core/timers/timers.h"
 #include "node/history/event_cursor.h"
 #include "node/history/locate.h"
+#include "node/history/past_schema.h"
 #include "node/history/pool.h"
 #include "node/model/ownership.h"
 #include "node/model/revocable.h"
@@ -210,6 +211,40 @@ static int check_rollbacks(struct gs_rollback_part *part, const struct gs_past *
                                 version + 1);
 }
 
+/* The core enforces the minimum of a bounded counter for a rollback too. */
+static bool has_limits(const struct gs_schema *schema, const struct gs_rollback_plan *plan) {
+    bool any = false;
+    for (uint32_t i = 0; !any && i < plan->op_count; i++) {
+        const struct gs_schema_field *field = gs_schema_find(schema, &plan->ops[i].path);
+        any = field != NULL &&
+              (field->max.length > 0 || (field->min.length > 0 && field->type != GS_TYPE_BOUNDED_COUNTER));
+    }
+    return any;
+}
+
+int gs_rollback_check_rules(const struct gs_past *past, struct gs_slice type, const struct gs_rollback_plan *plan,
+                            bool *ret_has_limits, struct gs_problem *problem) {
+    struct gs_arena arena = {0};
+    struct gs_violations broken = {.arena = &arena};
+    const struct gs_schema *schema = NULL;
+    int error = gs_past_read_schema(past, type, NULL, &arena, &schema, problem);
+    error =
+        error != 0 || schema == NULL ? error : gs_rollback_compare_rules(schema, plan->before, plan->target, &broken);
+    if (error == 0 && broken.count > 0) {
+        struct gs_buffer path = {0};
+        gs_path_write(&broken.items[0].path, &path);
+        error = gs_problem_set(problem, GS_EFORBIDDEN, NULL,
+                               "only the scope admin allows a rollback that breaks a rule: %.*s %s", (int)path.length,
+                               (const char *)path.bytes, broken.items[0].detail);
+        gs_buffer_close(&path);
+    }
+    if (error == 0 && ret_has_limits != NULL) {
+        *ret_has_limits = schema != NULL && has_limits(schema, plan);
+    }
+    gs_arena_close(&arena);
+    return error;
+}
+
 static int plan_part(struct gs_rollback_set *set, struct gs_rollback_part *part, const struct gs_past *past) {
     if (gs_is_foreign(past->shard, part->type, part->id)) {
         return gs_problem_set(&part->obstacle, GS_ECROSSSHARD, NULL, "a split has moved the aggregate to shard %u",
@@ -219,7 +254,8 @@ static int plan_part(struct gs_rollback_set *set, struct gs_rollback_part *part,
         return GS_EERASED;
     }
     /* A busy aggregate changes faster than a plan is made, so a plan outlives the events that do not affect it. */
-    int error = part->has_plan ? advance(part, past, &part->plan.current, is_independent) : 0;
+    int error =
+        part->has_plan ? advance(part, past, &part->plan.current, part->has_limits ? is_spared : is_independent) : 0;
     if (error != 0 || (part->has_plan && part->plan.current == part->version)) {
         return error;
     }
@@ -234,9 +270,13 @@ static int plan_part(struct gs_rollback_set *set, struct gs_rollback_part *part,
     error = error != 0 || part->plan.count == 0 ? error : gs_rollback_check_size(&part->plan, &part->obstacle);
     part->has_plan = error == 0;
     part->has_expired = error == 0 && gs_rollback_has_expired(part->plan.before, gs_wall_ms());
-    return error != 0 || part->plan.count == 0 || part->has_expired
+    if (error != 0 || part->plan.count == 0 || part->has_expired) {
+        return error;
+    }
+    error = gs_rollback_check_bounds(&part->plan, &part->obstacle);
+    return error != 0 || set->may_break_rules
                ? error
-               : gs_rollback_check_bounds(&part->plan, &part->obstacle);
+               : gs_rollback_check_rules(past, part->type, &part->plan, &part->has_limits, &part->obstacle);
 }
 
 static int compare_versions(const void *a, const void *b) {

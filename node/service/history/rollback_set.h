@@ -11,6 +11,7 @@ struct gs_rollback_part {
     uint32_t event_count, event_capacity;
     uint64_t version;
     bool has_plan;
+    bool has_limits;  /* the plan changes a counter whose limits only gs_rollback_check_rules enforces */
     bool has_expired; /* the log lacks the deletion, which the core writes first; the plan is then made again */
     struct gs_rollback_plan plan;
     struct gs_problem obstacle; /* why its events cannot be canceled; the code is 0 if no reason is known */
@@ -28,11 +29,17 @@ struct gs_rollback_set {
     bool keeps_timers;
     /* The caller sets these before the first plan. The differences of all aggregates of a dry run share
      * `difference_bytes` equally. With 0 none are listed, and with SIZE_MAX all. */
-    bool is_dry_run;
+    bool is_dry_run, may_break_rules;
     size_t difference_bytes;
     struct gs_buffer described; /* the JSON items of a dry run's parts, whose plans are freed one by one */
     struct gs_memory memory;    /* counts the arenas of the plans */
 };
+
+/* For a token without the scope `admin`: returns GS_EFORBIDDEN with a problem if the plan's result breaks a rule of the
+ * type's schema that the current state keeps. The other errors are those of gs_past_read_schema. `ret_has_limits` may
+ * be NULL. */
+int gs_rollback_check_rules(const struct gs_past *past, struct gs_slice type, const struct gs_rollback_plan *plan,
+                            bool *ret_has_limits, struct gs_problem *problem);
 
 /* A disk step calls these before it borrows a history reader for a set, and after it has returned it. The first blocks
  * while half of the readers are used for sets, so that a mass rollback leaves readers and CPU time to other clients.

@@ -73,8 +73,9 @@ components:
         `GS_JWKS_SCOPE_PREFIX`.
 
         A token must have the claims `sub` and `exp`. The claim `scope` is an array or a space-separated list of scopes:
-        `state:read`, `state:write`, `events:read`, `events:write`, `sync:read`, `sync:write`, `audit:read` and `admin`.
-        The `admin` scope includes all the others.
+        `state:read`, `state:write`, `events:read`, `events:write`, `events:consume`, `sync:read`, `sync:write`,
+        `audit:read` and `admin`. The `admin` scope includes all the others. The claim `aud` must be absent or name
+        `globalstate`, unless `GS_JWT_AUDIENCE` requires a value.
 
         The optional `aggregates` claim lists patterns such as `player/*`. A token with this claim *covers*, and can
         access, only the aggregates that match a pattern. `x-aggregates` states how each operation treats such a token.

@@ -31,7 +31,7 @@
     operationId: putSubscription
     x-lane: worker
     tags: [events]
-    x-scope: events:read
+    x-scope: events:consume
     x-aggregates: named
     summary: Create or update a subscription
     description: |
@@ -61,7 +61,7 @@
     operationId: deleteSubscription
     x-lane: worker
     tags: [events]
-    x-scope: events:read
+    x-scope: events:consume
     x-aggregates: named
     summary: Delete a subscription
     parameters:
@@ -82,7 +82,7 @@
   post:
     operationId: takeEvents
     tags: [events]
-    x-scope: events:read
+    x-scope: events:consume
     x-aggregates: named
     summary: Poll a subscription for events
     description: >-
@@ -105,7 +105,7 @@
   post:
     operationId: finishEvents
     tags: [events]
-    x-scope: events:read
+    x-scope: events:consume
     x-aggregates: named
     summary: Acknowledge leased events
     description: >-
@@ -142,7 +142,7 @@
     operationId: retryParkedEvents
     x-lane: worker
     tags: [events]
-    x-scope: events:read
+    x-scope: events:consume
     x-aggregates: named
     summary: Retry parked (dead-lettered) events
     requestBody:

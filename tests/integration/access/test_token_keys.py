@@ -145,6 +145,46 @@ class Keys(unittest.TestCase):
         self.reload("token keys reloaded, 0 tokens are revoked")
         self.assertEqual(self.status(stolen), 404)
 
+    def test_a_token_is_revoked_with_default_settings(self):
+        stolen = self.mint(env={"JWT_SECRET": SECRET})
+        self.assertEqual(self.status(stolen), 404)
+        self.revoke(stolen, env=self.node.environment())
+        self.reload("token keys reloaded, 1 tokens are revoked")
+        self.assertEqual(self.status(stolen), 401)
+        self.node.stop()
+        self.node.start()
+        self.assertEqual(self.status(stolen), 401)
+        named = os.path.join(self.folder.name, "named")
+        self.assertIn(named, self.revoke(stolen, env={**self.node.environment(), "JWT_DENY_FILE": named}))
+
+    def test_audiences(self):
+        minted = self.mint(env={"JWT_SECRET": SECRET})
+        bearers = [minted, token(), *(token(aud=each) for each in (["forum", "globalstate"], "forum", [], 7))]
+        self.assertEqual([self.status(each) for each in bearers], [404, 404, 404, 401, 401, 401])
+        self.node.stop()
+        self.node.extra = {"GS_JWT_AUDIENCE": "globalstate"}
+        self.node.start()
+        self.assertEqual([self.status(each) for each in bearers], [404, 401, 404, 401, 401, 401])
+
+    def test_unsafe_secrets_stop_the_start_and_a_reload(self):
+        weak = "changeme-before-the-game-goes-live"
+        self.file("keys", f"2026-01 HS256 {base(weak)}\n")
+        self.assertIn("looks like a placeholder", self.reload("the token keys were not reloaded"))
+        self.assertEqual([self.status(token(secret=each)) for each in (weak, OLD)], [401, 404])
+        unused = os.path.join(self.folder.name, "data")
+        for settings, says in (({"JWT_KEYS_FILE": self.keys}, "a secret in JWT_KEYS_FILE"),
+                               ({"JWT_SECRET": weak}, "so it can be guessed"),
+                               ({"JWT_SECRET": None, "JWT_SECRET_FILE": self.file("weak", weak)}, "JWT_SECRET_FILE"),
+                               ({"JWT_SECRET_FILE": self.file("strong", NEW)}, "cannot be combined with JWT_SECRET")):
+            self.node.extra = {**settings, "GS_DATA_DIR": unused}
+            for flags in ([], ["--check"]):
+                done = subprocess.run([PROGRAM, "serve", *flags], env=self.node.environment(), text=True,
+                                      capture_output=True, check=False, timeout=60)
+                self.assertNotEqual(done.returncode, 0, done)
+                self.assertIn(says, done.stdout + done.stderr)
+                self.assertNotIn(weak, done.stdout + done.stderr)
+        self.assertFalse(os.path.exists(unused))
+
     def test_a_bad_deny_list_changes_nothing(self):
         deny = self.file("denied", "x\n")
         self.node.stop()
@@ -161,7 +201,7 @@ class Keys(unittest.TestCase):
         self.assertEqual(self.status(token(jti=5)), 401)  # not a string
         self.assertEqual(self.status(token(jti="y" * 129)), 401)
         self.file("denied", "")
-        for args, says in ((["--jti", "a"], "--deny-file"), (["--deny-file", deny], "--deny-file"),
+        for args, says in ((["--deny-file", deny], "--deny-file"),
                            (["--deny-file", deny, "--jti", "a b"], "printable"),
                            (["--deny-file", deny, "nonsense"], "not a token"),
                            (["--deny-file", deny, "a.!.c"], "not a token"),

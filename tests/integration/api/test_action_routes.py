@@ -18,7 +18,7 @@ from support.websocket import WebSocket
 PROGRAM = sys.argv.pop(1)
 HAS_FAKETIME = "--without-faketime" not in sys.argv  # sanitizers cannot run with it
 SERVER = "events:write state:read"
-NOT_ADMIN = "state:read state:write events:read events:write sync:read sync:write audit:read"
+NOT_ADMIN = "state:read state:write events:read events:write events:consume sync:read sync:write audit:read"
 LARGE = "if args.w then ctx.create('note', {a = 1}) end return string.rep('x', 30000)"
 COUNT = """local id = ctx.player or args.id
   local n = ((ctx.read("hero", id) or {}).n or 0) + 1

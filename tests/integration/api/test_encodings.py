@@ -8,6 +8,7 @@ from support.websocket import TEXT, WebSocket
 
 PROGRAM = sys.argv.pop(1)
 MARK = "\ufeff"
+SECOND_KEY = "a second key of exactly 32 bytes"
 LISTS = ("GS_TRUST_FILE", "JWT_KEYS_FILE", "JWT_DENY_FILE")
 WIDE = [(mark, name) for name in ("UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE") for mark in ("", MARK)]
 
@@ -33,7 +34,7 @@ class Encodings(unittest.TestCase):
             key = file.read()
         cls.texts = {"GS_KEY_FILE": key, "GS_TRUST_FILE": cls.node.trust_line + "\n", "JWT_SECRET_FILE": SECRET + "\n",
                      "JWT_PUBLIC_KEY_FILE": cls.node.trust_line.split()[1] + "\n", "JWT_DENY_FILE": "stolen\n",
-                     "JWT_KEYS_FILE": f"second HS256 {base64.b64encode(b'k' * 32).decode()}\n"}
+                     "JWT_KEYS_FILE": f"second HS256 {base64.b64encode(SECOND_KEY.encode()).decode()}\n"}
         cls.node.extra = {name: cls.save(name, windows(text)) for name, text in cls.texts.items()}
         cls.node.extra["JWT_SECRET"] = None
         cls.node.start()
@@ -83,7 +84,7 @@ class Encodings(unittest.TestCase):
 
     def test_files_of_the_node(self):
         self.assertEqual(self.node.call("GET", "/cluster", bearer=token(jti="stolen")).status, 401)
-        second = token(secret="k" * 32, header={"alg": "HS256", "kid": "second"})
+        second = token(secret=SECOND_KEY, header={"alg": "HS256", "kid": "second"})
         self.assertEqual(self.node.call("GET", "/cluster", bearer=second).status, 200)
         other = Cluster(PROGRAM, ("eu-west",), start=False, JWT_SECRET=None,
                         JWT_SECRET_FILE=self.node.extra["JWT_SECRET_FILE"])
@@ -100,7 +101,7 @@ class Encodings(unittest.TestCase):
         path = self.save("comment", f"# Zürich\n{self.node.trust_line}\n".encode("latin-1"))
         self.assertIn("eu-west", self.cluster.run("trust", "list", "--file", path).stdout)
         path = self.save("binary", b"\xff\xfe" + bytes(range(128, 160)))
-        done = self.cluster.run("token", "--subject", "a", "--secret-file", path)
+        done = self.cluster.run("token", "--subject", "a", "--scopes", "player", "--secret-file", path)
         self.assertEqual((done.returncode, done.stderr), (0, ""))
 
     def test_files_of_commands(self):
@@ -131,7 +132,7 @@ class Encodings(unittest.TestCase):
             node = other["eu-west"]
             self.assertEqual([node.call("GET", "/cluster", bearer=token(jti=jti)).status
                               for jti in (*"abcd", "99999999999")], [401] * 4 + [200])
-            second = token(secret="k" * 32, header={"alg": "HS256", "kid": "second"})
+            second = token(secret=SECOND_KEY, header={"alg": "HS256", "kid": "second"})
             self.assertEqual(node.call("GET", "/cluster", bearer=second).status, 200)
         path = self.save("appended", b"# ids\n" + "stolen\r\n".encode("UTF-16LE"))
         self.assertRegex(self.cluster.run("token", "revoke", "--jti", "a", "--deny-file", path).stderr,

@@ -115,18 +115,22 @@ class Commands(Cli):
                                            ("/state/player/x", "PATCH", WRITE, 403)):
             answer = self.node.call(method, path, body, bearer=done.stdout.strip())
             self.assertEqual(answer.status, status, answer)
-        default = self.run_program("token", "--subject", "s", JWT_SECRET=SECRET).stdout.strip()
-        self.assertEqual(self.node.call("PATCH", "/state/player/x", WRITE, bearer=default).status, 200)
-        self.assertEqual(self.node.call("GET", "/cluster", bearer=default).status, 403)
-        foreign = self.run_program("token", "--subject", "s", JWT_SECRET="y" * 40).stdout.strip()
+        words = "token", "--subject", "s", "--scopes", "state:write"
+        writer = self.run_program(*words, JWT_SECRET=SECRET).stdout.strip()
+        self.assertEqual(self.node.call("PATCH", "/state/player/x", WRITE, bearer=writer).status, 200)
+        self.assertEqual(self.node.call("GET", "/cluster", bearer=writer).status, 403)
+        foreign = self.run_program(*words, JWT_SECRET="y" * 40).stdout.strip()
         self.assertEqual(self.node.call("GET", "/state/player/x", bearer=foreign).status, 401)
 
     def test_token_mistakes(self):
-        self.one_line(self.run_program("token", "--subject", "s"), 1, "JWT_SECRET")
-        self.one_line(self.run_program("token", "--subject", "s", JWT_SECRET="short"), 1, "32")
+        words = "token", "--subject", "s", "--scopes", "player"
+        self.one_line(self.run_program(*words), 1, "JWT_SECRET")
+        self.one_line(self.run_program(*words, JWT_SECRET="short"), 1, "32")
+        self.one_line(self.run_program("token", "--subject", "s", JWT_SECRET=SECRET), 2, "--scopes is required")
         self.one_line(self.run_program("token", JWT_SECRET=SECRET), 2, "--subject")
-        for status, word, *flags in ((2, "state:fly", "--scopes", "state:fly"), (2, "--days", "--days", "0"),
-                                     (1, self.path("none"), "--secret-file", self.path("none"))):
+        for status, word, *flags in ((2, "state:fly", "--scopes", "state:fly"),
+                                     (2, "--days", *words[3:], "--days", "0"),
+                                     (1, self.path("none"), *words[3:], "--secret-file", self.path("none"))):
             self.one_line(self.run_program("token", "--subject", "s", *flags, JWT_SECRET=SECRET), status, word)
 
 
@@ -238,7 +242,6 @@ class Status(Cli):
 class Settings(Cli):
     def serve(self, *flags, **settings):
         """`serve` that must end by itself; what is None is not set."""
-        settings.setdefault("JWT_SECRET", "u7Kd2PwX9aLq4ZtB6nVh1RcM8yEs3GjF")  # the usual one causes a warning
         self.node.extra.update(settings)
         environment = {name: value for name, value in self.node.environment().items() if name not in os.environ}
         done = self.cluster.run("serve", *flags, timeout=20, **environment)

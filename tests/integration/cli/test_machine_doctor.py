@@ -48,8 +48,7 @@ class Doctor(unittest.TestCase):
         self.assertEqual(self.findings(), [])
 
     def findings(self, *prefix, flags=()):
-        done = subprocess.run([*prefix, PROGRAM, "doctor", "--json", "--ignore", "files", "--ignore", "secret_weak",
-                               *flags],
+        done = subprocess.run([*prefix, PROGRAM, "doctor", "--json", "--ignore", "files", *flags],
                               env=self.node.environment(), capture_output=True, text=True, timeout=120)
         found = [(one["code"], one["detail"]) for one in json.loads(done.stdout)["findings"]]
         self.assertEqual(done.returncode, 1 if found else 0, done)

@@ -28,6 +28,7 @@ SCOPES = "events:read state:write sync:read"
 class Case(unittest.TestCase):
     """The name of each test is also its aggregate type, and the type of the events that it cancels."""
     node: Any
+    choice = ["--no-follow"]
 
     def setUp(self) -> None:
         self.name = self.id().rsplit(".", 1)[1]
@@ -51,7 +52,7 @@ class Case(unittest.TestCase):
 
     def words(self, *more: str, since: str = LONG_AGO) -> list[str]:
         return [PROGRAM, "rollback", "--url", f"http://127.0.0.1:{self.node.http_port}", "--token-file",
-                str(self.token_file), "--since", since, "--reason", "exploit", *more,
+                str(self.token_file), "--since", since, "--reason", "exploit", *self.choice, *more,
                 *([] if {"--actor", "--event-type"} & set(more) else ["--event-type", self.name])]
 
     def command(self, *more: str, status: int = 0, since: str = LONG_AGO, stdin: int = subprocess.DEVNULL) -> str:
@@ -69,6 +70,48 @@ class OneRegion(Case):
     def setUp(self) -> None:
         super().setUp()
         self.ok("PUT", "/schema/" + self.name, SCHEMA)
+
+    def test_dependent_events_need_a_choice(self) -> None:
+        self.choice = []
+        self.ok("PUT", "/schema/" + self.name, {"fields": {"/gold": {"type": "counter", "min": 0}}})
+        self.pay("earned", a=1, b=1)
+        self.pay(a=500)
+        self.pay(b=7)
+        self.pay("spent", a=-500)
+        self.assertRegex(self.command("--yes", status=1), r"(?s)1 dependent.*nothing was changed.*--no-follow")
+        self.command("--yes", "--no-consequences", status=2)
+        self.command("--yes", "--follow", "--no-follow", status=2)
+        self.assertEqual(self.gold("a", "b"), [1, 8])
+        self.assertRegex(self.command("--yes", "--no-follow", status=1), "cannot cancel .* only the scope admin")
+        self.assertEqual(self.gold("a", "b"), [1, 1])
+        self.command("--yes", "--follow")
+        self.assertIn("2 were already canceled", self.command("--yes"))
+
+    def test_only_an_administrator_breaks_a_rule(self) -> None:
+        self.ok("PUT", "/schema/" + self.name, {"fields": {"/gold": {"type": "counter", "min": 0}}})
+        support = token("support", SCOPES)
+        for id, path in (("a", "/rollback"), ("b", f"/state/{self.name}/b/rollback")):
+            gift, small = ({"events": [self.pay(**{id: amount})["eventId"]]} for amount in (100, 5))
+            self.pay("spent", **{id: -100})
+            preview = self.ok("POST", path + "?dryRun=true", gift, bearer=support)
+            self.assertEqual(preview.get("aggregates", [preview])[0]["obstacle"]["code"], "forbidden")
+            refused = self.node.call("POST", path, gift, bearer=support)
+            self.assertEqual((refused.status, self.gold(id)), (403, [5]), refused)
+            self.assertIn("/gold is -95", refused.json["detail"])
+            self.ok("POST", path, small, bearer=support)
+            self.ok("POST", path, gift)
+            self.assertEqual(self.gold(id), [-100])
+
+    def test_concurrent_spending_does_not_outrun_the_check_of_rules(self) -> None:
+        self.ok("PUT", "/schema/" + self.name, {"fields": {"/gold": {"type": "counter", "min": 0}}})
+        support = token("support", SCOPES)
+        with ThreadPoolExecutor() as pool:
+            for id in (f"p{number}" for number in range(40)):
+                gift = {"events": [self.pay(**{id: 100})["eventId"]]}
+                rollback = pool.submit(self.node.call, "POST", "/rollback", gift, bearer=support)
+                self.node.call("POST", "/events", self.payment("spent", **{id: -100}))
+                self.assertIn(rollback.result().status, (200, 403))
+                self.assertEqual(self.gold(id), [0])
 
     def test_chain_of_trades(self) -> None:
         self.pay("earned", a=1, b=2, c=3)

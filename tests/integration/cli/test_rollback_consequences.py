@@ -137,7 +137,7 @@ class Consequences(unittest.TestCase):
                          r".*\nThe log has no conditions.*\nWould cancel 4 events on 3 aggregates")
         for mode in ("--dry-run", "--yes"):
             self.assertIn(f"add --follow:\n  apply 1\n  built 1\nbroken rule: {self.name}/{bob} /gold is -930;",
-                          self.roll_back("--actor", "player:eve", mode))
+                          self.roll_back("--actor", "player:eve", "--no-follow", mode))
         self.assertEqual([self.state(id)["gold"] for id in (eve, bob, ann)], [100, -930, 600])
         self.assertIn("Canceled 2 events on 2 aggregates; 2 were",
                       self.roll_back("--actor", "player:eve", "--follow", "--yes"))

@@ -105,12 +105,7 @@ class Service(unittest.TestCase):
             return [line for line in map(json.loads, self.node.log().splitlines())
                     if line["event"] == event and word in line["message"]]
 
-        secret = os.path.join(self.cluster.directory, "secret")
-        self.cluster.write(secret, "another secret of at least 32 bytes\n")
-        self.node.extra["JWT_SECRET_FILE"] = secret
         self.node.start()
-        self.assertEqual(len(lines("setting_unused", "JWT_SECRET is used")), 1)
-        self.assertEqual(self.node.call("GET", "/cluster", bearer=token()).status, 200)  # it does
         self.assertEqual(lines("two_keys", ""), [])
         with open(self.cluster.trust_file, "a", encoding="utf-8") as trust:
             for name in ("one", "another"):
@@ -159,7 +154,7 @@ class Service(unittest.TestCase):
             over.set()
             writer.join()
         self.assertEqual(set(answers), {200})
-        self.cluster.write(secret, "another secret of at least 32 bytes\n")
+        self.cluster.write(secret, "another key, of at least 32 bytes\n")
         self.node.send_signal(signal.SIGHUP)
         wait_for("the old one is refused", lambda: self.node.call("GET", "/cluster", bearer=token()).status == 401)
 

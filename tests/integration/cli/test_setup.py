@@ -187,8 +187,7 @@ class Setup(unittest.TestCase):
         pem.chmod(0o644)
         (folder / "jwt-secret").chmod(0o600)
         (self.root / "proxy.env").write_text(f"GS_PROXY_CERT={pem}\n")
-        self.assertLessEqual({"certificate_ending", "advertise_local", "http_exposed", "metrics_public",
-                              "secret_readable"},
+        self.assertLessEqual({"certificate_ending", "advertise_local", "http_exposed", "secret_readable"},
                              {one["code"] for one in self.check(settings)})
 
         other = self.root / "other.pem"

@@ -160,7 +160,7 @@ class Subscriptions(Case):
 
     def test_rights(self):
         name = self.make()
-        limited = token("s", "events:read", aggregates=[f"{name}/a*"])
+        limited = token("s", "events:read events:consume", aggregates=[f"{name}/a*"])
         self.call("GET", "/" + name, status=403, bearer=limited)
         self.call("POST", f"/{name}/take", {}, 403, bearer=limited)
         self.call("PUT", "/" + name, {}, 403, bearer=limited)
@@ -170,6 +170,20 @@ class Subscriptions(Case):
         self.assertEqual(self.take(queue)[0], events[:1])
         listed = self.node.call("GET", "/subscriptions", bearer=limited).json["items"]
         self.assertEqual([item["name"] for item in listed], [queue])
+
+    def test_a_reader_only_inspects(self):
+        name = self.make()
+        events = self.write(name, "a")
+        reader, worker = token("analyst", "events:read events:write state:write"), token("worker", "events:consume")
+        for path in ("", "/parked"):
+            self.call("GET", f"/{name}{path}", bearer=reader)
+        for method, path, body in (("PUT", "", {}), ("DELETE", "", None), ("POST", "/take", {}),
+                                   ("POST", "/done", {"lease": "0" * 24}), ("POST", "/parked/retry", {})):
+            self.assertIn("events:consume", self.call(method, f"/{name}{path}", body, 403, bearer=reader)["detail"])
+        taken = self.call("POST", f"/{name}/take", {"waitMs": 10000}, bearer=worker)
+        self.assertEqual([each["eventId"] for each in taken["events"]], events)
+        self.call("POST", f"/{name}/done", {"lease": taken["lease"]}, 204, bearer=worker)
+        self.call("DELETE", "/" + name, status=204, bearer=worker)
 
     def test_mistakes(self):
         name = self.make()
@@ -205,7 +219,7 @@ class Share(Case):
     regions = (EU, US)
 
     def test_tokens_with_patterns_leave_room(self):
-        limited = token("ada", "events:read", aggregates=["player/ada"])
+        limited = token("ada", "events:consume", aggregates=["player/ada"])
         for number in range(80):
             self.call("PUT", f"/ada{number}", {}, 201, bearer=limited)
         self.assertIn("aggregate patterns", self.call("PUT", "/more", {}, 422, bearer=limited)["detail"])

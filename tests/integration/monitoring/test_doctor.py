@@ -19,7 +19,7 @@ SECRET, OTHER_SECRET = "u7Kd2PwX9aLq4ZtB6nVh1RcM8yEs3GjF", "Zq3vN8xT1mK5bW7cR2yH
 
 
 class StrongNode(Node):
-    """The usual secret of the tests is a finding."""
+    """A node whose clients use its own secret."""
 
     def client(self, bearer=None, timeout=15):
         return super().client(bearer or token(secret=self.extra["JWT_SECRET"]), timeout)
@@ -116,7 +116,7 @@ class Doctor(unittest.TestCase):
             cluster[US].seeds.append(f"127.0.0.1:{free_port()}")
             cluster[EU].extra["GS_SQL_STATES"] = "players"
             cluster[US].extra.update(GS_RETENTION="*=30d", GS_PUBLIC_URL=f"http://127.0.0.1:{free_port()}")
-            cluster[AP].extra.update(GS_SUSPEND_AFTER=None, JWT_SECRET=OTHER_SECRET, JWT_DENY_FILE=None)
+            cluster[AP].extra.update(GS_SUSPEND_AFTER=None, JWT_SECRET=OTHER_SECRET)
             start(cluster)
             wait_for("eu-west notices the differences by itself",
                      lambda: notices(cluster[EU]) == {"settings_differ", "token_keys_differ"})
@@ -124,11 +124,10 @@ class Doctor(unittest.TestCase):
             report = doctor(cluster, "--probe", "--ignore", "backup_old")
             self.assertEqual(found(report), [
                 ("probe_failed", AP), ("probe_failed", US), ("seed_wrong", US), ("settings_differ", AP),
-                ("settings_differ", AP), ("settings_differ", US), ("stores_differ", AP), ("token_keys_differ", AP),
+                ("settings_differ", US), ("stores_differ", AP), ("token_keys_differ", AP),
                 ("type_unknown", EU)])
             details = " ".join(one["detail"] for one in report["findings"])
-            for text in ("GS_SUSPEND_AFTER is", "GS_RETENTION is", "JWT_DENY_FILE is", "a similar type is player",
-                         "sqlite in ap-south"):
+            for text in ("GS_SUSPEND_AFTER is", "GS_RETENTION is", "a similar type is player", "sqlite in ap-south"):
                 self.assertIn(text, details)
             printed = cluster.run("doctor", "--url", url(cluster[EU]), "--token-file", cluster.token_file)
             self.assertRegex(printed.stdout, r"token_keys_differ in ap-south: .*\n +Consequence: .*401.*\n +Remedy: ")
@@ -136,16 +135,8 @@ class Doctor(unittest.TestCase):
                 self.assertNotIn(SECRET, text)
                 self.assertNotIn(OTHER_SECRET, text)
 
-    def test_only_the_log_and_the_doctor_mention_a_weak_secret(self):
-        weak = "changeme" * 4
-        with Cluster(PROGRAM, [EU], JWT_SECRET=weak) as cluster:
-            cluster.write(cluster.token_file, token(secret=weak))
-            self.assertEqual(found(doctor(cluster, "--ignore", "backup_old")), [("secret_weak", EU)])
-            self.assertIn("secret_weak", cluster[EU].log())
-            self.assertNotIn(weak, cluster[EU].log())
-            for path in ("/health", "/metrics", "/cluster"):
-                self.assertNotIn(b"weak", cluster[EU].call("GET", path, bearer=token(secret=weak)).body)
-            cluster.write(cluster.token_file, token())
+    def test_a_rejected_token_checks_nothing(self):
+        with Cluster(PROGRAM, [EU], JWT_SECRET=SECRET) as cluster:
             self.assertEqual(found(doctor(cluster)), [("cluster_unchecked",)])
 
 
