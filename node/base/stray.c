@@ -33,9 +33,25 @@ void gs_stray_trim(char *value) {
 }
 
 bool gs_stray_is_quoted(struct gs_slice value) {
-    static const char *const quotes[][2] = {{"\"", "\""}, {"'", "'"}, {"\u201c", "\u201d"}, {"\u2018", "\u2019"}};
+    static const char *const quotes[][2] = {{"\"", "\""},         {"'", "'"},           {"\u201c", "\u201d"},
+                                            {"\u2018", "\u2019"}, {"\u201e", "\u201c"}, {"\u00ab", "\u00bb"}};
     for (size_t i = 0; i < sizeof quotes / sizeof quotes[0]; i++) {
         if (value.length > 1 && begins_with(value, quotes[i][0]) && ends_with(value, quotes[i][1])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* UTF-8 has the order of its code points, so bytes can be compared with a range. LF is not included. */
+static bool begins_invisibly(struct gs_slice text) {
+    static const char *const ranges[][2] = {{"\x01", "\t"},         {"\v", "\x1f"},       {"\x7f", "\x7f"},
+                                            {"\xc2\x80", "\u00a0"}, {"\u00ad", "\u00ad"}, {"\u2000", "\u200f"},
+                                            {"\u2028", "\u202f"},   {"\u205f", "\u206f"}, {"\u3000", "\u3000"}};
+    for (size_t i = 0; i < sizeof ranges / sizeof ranges[0]; i++) {
+        const size_t length = strlen(ranges[i][0]);
+        if (text.length >= length && memcmp(text.bytes, ranges[i][0], length) >= 0 &&
+            memcmp(text.bytes, ranges[i][1], length) <= 0) {
             return true;
         }
     }
@@ -51,13 +67,12 @@ static const char *describe(struct gs_slice value) {
         {ends_with, " ", "ends with a space"},
         {begins_with, "\n", "begins with a line break"},
         {contains, " #", "contains a comment (\" #\"), which needs a line of its own"},
+        {begins_with, "# ", "begins with a comment"},
+        {contains, "\n#", "contains a comment"},
         {contains, "\t", "contains a tab"},
         {contains, "\r", "contains a carriage return (CR)"},
         {contains, "\u00a0", "contains a no-break space"},
         {contains, "\u200b", "contains a zero-width space"},
-        {contains, "\u200e", "contains a left-to-right mark"},
-        {contains, "\u202a", "contains a left-to-right embedding"},
-        {contains, "\u2060", "contains a word joiner"},
         {contains, "\ufeff", "contains a byte-order mark"},
     };
     for (size_t i = 0; i < sizeof strays / sizeof strays[0]; i++) {
@@ -66,15 +81,23 @@ static const char *describe(struct gs_slice value) {
         }
     }
     for (size_t i = 0; i < value.length; i++) {
-        if ((value.bytes[i] < ' ' && value.bytes[i] != '\n') || value.bytes[i] == 0x7f) {
-            return "contains a control character";
+        if (begins_invisibly(gs_slice_make(value.bytes + i, value.length - i))) {
+            return "contains an invisible or control character";
         }
     }
     return gs_stray_is_quoted(value) ? "is enclosed in quotes" : NULL;
 }
 
 const char *gs_stray_describe(struct gs_slice value) {
-    return contains(value, "\n") ? "has more than one line" : describe(value);
+    if (contains(value, "\n")) {
+        return "has more than one line";
+    }
+    if (contains(value, "\xa0") && !gs_utf8_valid(value.bytes, value.length)) {
+        return "contains a no-break space of Latin-1";
+    }
+    const bool has_quoted_item = contains(value, ",\"") || contains(value, ", \"") || contains(value, "\",") ||
+                                 contains(value, ",'") || contains(value, ", '") || contains(value, "',");
+    return has_quoted_item ? "has an item in quotes" : describe(value);
 }
 
 const char *gs_stray_describe_secret(struct gs_slice secret) {
@@ -83,10 +106,9 @@ const char *gs_stray_describe_secret(struct gs_slice secret) {
 
 const char *gs_stray_describe_id(struct gs_slice id) {
     const char *stray = gs_stray_describe(id);
-    for (const char *mark = "\"'`,;"; stray == NULL && id.length > 0 && *mark != '\0'; mark++) {
-        if (id.bytes[0] == (uint8_t)*mark || id.bytes[id.length - 1] == (uint8_t)*mark) {
-            stray = "begins or ends with a quote, a comma or a semicolon";
-        }
+    for (const char *mark = "\"'`,;[]"; stray == NULL && id.length > 0 && *mark != '\0'; mark++) {
+        stray =
+            memchr(id.bytes, *mark, id.length) != NULL ? "contains a quote, a comma, a semicolon or a bracket" : NULL;
     }
     return stray;
 }

@@ -66,7 +66,7 @@ static void find_place(const char *store, const char *data_dir, char buffer[PATH
     ret_place->data_dir = setting(data_dir, "GS_DATA_DIR", "data");
     (void)snprintf(buffer, PATH_MAX, GS_STORE_DEFAULT_PREFIX "%.4000s" GS_STORE_DEFAULT_FILE, ret_place->data_dir);
     ret_place->store = setting(store, "DATABASE_URL", buffer);
-    (void)gs_store_cluster_adopt(ret_place->store, getenv("GS_CLUSTER"));
+    (void)gs_store_cluster_adopt(ret_place->store, getenv("GS_CLUSTER"), NULL);
     ret_place->cluster_name = setting(NULL, "GS_CLUSTER", GS_CLUSTER_DEFAULT);
     ret_place->has_standbys = strcmp(setting(NULL, "GS_STANDBY", "off"), "on") == 0;
 }

@@ -108,6 +108,17 @@ static void print_help(FILE *to) {
     }
 }
 
+static int check_environment(const char *command) {
+    static const char *const store_commands[] = {"backup", "restore", "compact", "split", "salvage", "verify"};
+    struct gs_problem problem = {0};
+    for (size_t i = 0; i < sizeof store_commands / sizeof store_commands[0]; i++) {
+        if (strcmp(command, store_commands[i]) == 0 && gs_serve_config_check_environment(&problem) != 0) {
+            return gs_cli_usage(command, "%s: %s", problem.field, problem.detail);
+        }
+    }
+    return 0;
+}
+
 int main(int argc, char **argv) {
     if (sodium_init() < 0) {
         gs_print_to(stderr, "globalstate: libsodium could not be initialized\n");
@@ -131,7 +142,8 @@ int main(int argc, char **argv) {
         if (strcmp(argv[1], commands[i].name) == 0) {
             gs_cache_budget_set(gs_serve_config_memory_bytes()); /* flags of `serve` may override these two */
             gs_layout_choose(getenv(GS_LAYOUT_SETTING));
-            const int status = commands[i].run(argc - 2, argv + 2);
+            int status = check_environment(argv[1]);
+            status = status != 0 ? status : commands[i].run(argc - 2, argv + 2);
             if (status != 0 && gs_http_unauthorized_count > 0) {
                 gs_print_to(stderr, "globalstate %s: pass a valid token with --token-file FILE\n", argv[1]);
             }

@@ -65,7 +65,7 @@ static int cut(const struct task *task, struct gs_store *store, const struct gs_
 /* With the wrong id, every record would count as damaged. The settings matter only if no record is intact. */
 static int find_cluster(const struct task *task, struct gs_store *store, gs_cluster *ret_cluster) {
     struct gs_split_state split = {.stage = GS_SPLIT_NONE};
-    (void)gs_store_cluster_adopt(task->url, getenv("GS_CLUSTER"));
+    (void)gs_store_cluster_adopt(task->url, getenv("GS_CLUSTER"), NULL);
     const char *name = task->cluster != NULL ? task->cluster : getenv("GS_CLUSTER");
     const int error = gs_store_cluster_read(store, ret_cluster);
     if (error != GS_ENOTFOUND && error != GS_ECORRUPT) {

@@ -125,7 +125,9 @@ static int check_key_set(struct run *run, struct gs_problem *problem) {
 }
 
 static int check_access(struct run *run, struct gs_problem *problem) {
-    return gs_service_check_access(run->config->trusted_proxies, run->config->cors_origins, problem);
+    struct gs_problem cause = {0};
+    const int error = gs_service_check_access(run->config->trusted_proxies, run->config->cors_origins, &cause);
+    return error == 0 ? 0 : gs_problem_set(problem, error, cause.field, "%s: %s", cause.field, cause.detail);
 }
 
 static int check_timeline_name(struct run *run, struct gs_problem *problem) {

@@ -56,7 +56,7 @@ static int add_line(struct gs_slice id, int64_t expires_s, struct gs_buffer *lin
     if (!gs_jwt_id_valid(id)) {
         return gs_problem_set(
             problem, GS_EINVAL, "",
-            "a token id must have 1 to %d printable ASCII characters, without quotes or commas around them",
+            "a token id must have 1 to %d printable ASCII characters, without quotes, commas, semicolons or brackets",
             GS_JWT_ID_MAX);
     }
     gs_buffer_append(lines, id.bytes, id.length);

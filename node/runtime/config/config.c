@@ -894,7 +894,7 @@ static int check_value(enum setting setting, const char *value, struct gs_proble
 }
 
 /* Finds all unknown names and stray characters, so that an operator can correct them at once. */
-static int check_spelling(const char *values[SETTING_COUNT], struct gs_serve_config *config,
+static int check_spelling(const char *values[SETTING_COUNT], bool is_start, struct gs_serve_config *config,
                           struct gs_problem *problem) {
     const char *names[SETTING_COUNT];
     for (enum setting i = 0; i < SETTING_COUNT; i++) {
@@ -903,17 +903,15 @@ static int check_spelling(const char *values[SETTING_COUNT], struct gs_serve_con
             gs_buffer_append(&config->rejected, problem, sizeof *problem);
         }
     }
-    gs_environment_check(names, SETTING_COUNT, &config->rejected);
+    gs_environment_check(names, SETTING_COUNT, is_start, &config->rejected);
     return first_rejection(config, problem);
 }
 
 /* The flag takes a name as it is, so that an empty region can join any existing cluster. */
 static int check_cluster(const struct gs_serve_config *config, struct gs_problem *problem) {
     char *name = getenv(settings[CLUSTER].name);
-    return name != config->cluster ||
-                   gs_store_cluster_adopt(config->database_url != NULL ? config->database_url : "", name)
-               ? 0
-               : check_value(CLUSTER, name, problem);
+    const char *url = config->database_url != NULL ? config->database_url : "";
+    return name == config->cluster ? gs_store_cluster_adopt(url, name, problem) : 0;
 }
 
 static int read_jwks(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
@@ -1078,11 +1076,21 @@ static void trim(int setting, char *value) {
 void gs_serve_config_trim(int argc, char **argv) {
     gs_environment_skip_marks();
     for (int i = 1; i < argc; i++) {
-        trim(strncmp(argv[i - 1], "--", 2) == 0 ? find_flag(argv[i - 1] + 2) : -1, argv[i]);
+        const bool is_setting = strncmp(argv[i - 1], "--", 2) == 0 && strcmp(argv[1], "setup") != 0;
+        trim(is_setting ? find_flag(argv[i - 1] + 2) : -1, argv[i]);
     }
     for (int i = 0; i < SETTING_COUNT; i++) {
         trim(i, getenv(settings[i].name)); /* the environment of the process is writable */
     }
+}
+
+int gs_serve_config_check_environment(struct gs_problem *problem) {
+    const char *values[SETTING_COUNT];
+    struct gs_serve_config config = {0};
+    read_environment(values);
+    const int error = check_spelling(values, false, &config, problem);
+    gs_serve_config_close(&config);
+    return error;
 }
 
 bool gs_serve_config_has_flag(const char *name) {
@@ -1111,7 +1119,7 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     read_environment(values);
     struct gs_serve_config config = {0};
     int error = read_flags(argc, argv, values, &config);
-    error = error != 0 ? error : check_spelling(values, &config, problem);
+    error = error != 0 ? error : check_spelling(values, true, &config, problem);
     if (error == 0 && config.is_development) {
         error = use_development_defaults(values, &config, problem);
     } else if (error == 0 && is_given(values, SCHEMAS)) {

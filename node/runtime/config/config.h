@@ -126,6 +126,8 @@ uint64_t gs_serve_config_memory_bytes(void);
 /* Applies gs_stray_trim to the arguments of any command, and to the names and values of all settings. The name of a
  * cluster depends on the store (gs_store_cluster_adopt), so it stays unchanged. Call it before any thread starts. */
 void gs_serve_config_trim(int argc, char **argv);
+/* For a command that finds a store through the environment: rejects the first setting with a stray character. */
+int gs_serve_config_check_environment(struct gs_problem *problem);
 /* True if a setting has the flag `--name`. */
 bool gs_serve_config_has_flag(const char *name);
 /* Sets the data directory, which is borrowed, and the paths that depend on it. GS_ENOMEM. */

@@ -11,8 +11,9 @@
  * also set without the mark. Call it before any thread starts. */
 void gs_environment_skip_marks(void);
 
-/* Appends a struct gs_problem to `rejected` for each variable that is not one of the `names`, but begins with GS_, or
- * differs from one only in stray characters or in case. The problem's field is the variable's name. */
-void gs_environment_check(const char *const *names, size_t count, struct gs_buffer *rejected);
+/* Appends a struct gs_problem to `rejected` for each variable that differs from one of the `names` only in stray
+ * characters or in case, and with `rejects_unknown` for any other one that begins with GS_. The problem's field is the
+ * variable's name, up to a colon, after which a secret could follow. */
+void gs_environment_check(const char *const *names, size_t count, bool rejects_unknown, struct gs_buffer *rejected);
 
 #endif

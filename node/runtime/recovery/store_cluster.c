@@ -2,6 +2,8 @@
 
 #include "node/base/stray.h"
 #include "node/model/shard_cluster.h"
+#include "node/store/engine.h"
+#include "node/store/facts.h"
 #include "node/store/log/cluster_id.h"
 
 #include <string.h>
@@ -44,17 +46,37 @@ int gs_store_cluster_look(const char *url, const char *setting, const char *name
                : 0;
 }
 
-bool gs_store_cluster_adopt(const char *url, char *name) {
+static void ignore_warning(const char *text) {
+    (void)text;
+}
+
+static bool is_unavailable(const char *url) {
+    const struct gs_store_engine *engine = gs_store_engine_of(url, NULL);
+    struct gs_store_facts facts = {0};
+    return engine != NULL && engine->is_server && engine->check(url, ignore_warning, &facts, NULL) == GS_ESTORE;
+}
+
+int gs_store_cluster_adopt(const char *url, char *name, struct gs_problem *problem) {
+    const char *stray = name != NULL ? gs_stray_describe(gs_slice_make(name, strlen(name))) : NULL;
     struct gs_history_reader *reader = NULL;
     struct gs_shard shard;
     gs_cluster logged;
-    if (name == NULL || gs_stray_describe(gs_slice_make(name, strlen(name))) == NULL ||
-        (gs_store_look(url, &reader, NULL) == 0 && read_and_close(reader, &logged) == 0 &&
-         gs_shard_of_cluster(name, &logged, &shard))) {
-        return true;
+    if (stray == NULL) {
+        return 0;
+    }
+    const int error = gs_store_look(url, &reader, NULL) == 0 ? read_and_close(reader, &logged) : GS_ENOTFOUND;
+    if (error != 0 && is_unavailable(url)) {
+        return gs_problem_set(problem, GS_ESTORE, "GS_CLUSTER",
+                              "the value %s; only the database can show whether the cluster has this name, and it is "
+                              "unavailable, so try again later",
+                              stray);
+    }
+    if (error == 0 && gs_shard_of_cluster(name, &logged, &shard)) {
+        return 0;
     }
     gs_stray_trim(name);
-    return gs_stray_describe(gs_slice_make(name, strlen(name))) == NULL;
+    stray = gs_stray_describe(gs_slice_make(name, strlen(name)));
+    return stray == NULL ? 0 : gs_problem_set(problem, GS_EINVAL, "GS_CLUSTER", "the value %s", stray);
 }
 
 int gs_store_cluster_check(struct gs_store *store, const char *name, const gs_cluster *expected,

@@ -17,8 +17,8 @@ int gs_store_cluster_look(const char *url, const char *setting, const char *name
 int gs_store_cluster_check(struct gs_store *store, const char *name, const gs_cluster *expected,
                            struct gs_problem *problem);
 
-/* Applies the rule of node/base/stray.h to `name`, the value of GS_CLUSTER or NULL, and returns false if it has a stray
- * character. A cluster cannot be renamed, so a name with which the store at `url` was created stays as it is. */
-bool gs_store_cluster_adopt(const char *url, char *name);
+/* Applies the rule of node/base/stray.h to `name`, the value of GS_CLUSTER or NULL. A cluster cannot be renamed, so a
+ * name with which the store at `url` was created stays as it is. Returns 0, GS_EINVAL, or GS_ESTORE. */
+int gs_store_cluster_adopt(const char *url, char *name, struct gs_problem *problem);
 
 #endif

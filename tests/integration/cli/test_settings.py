@@ -10,12 +10,14 @@ from unittest import mock
 
 from support.builders import increment
 from support.cluster import SECRET, Cluster, token
+from support.postgres import Postgres
 
 PROGRAM = sys.argv.pop(1)
 MARK = "\ufeff"
 STRAYS = {'"{}"': "quotes", "'{}'": "quotes", "\u201c{}\u201d": "quotes", " {}": "space", "{} \r": "space",
           "{}\t": "tab", "{} # ours": "comment", "\r{}": "carriage return", "{}\u00a0": "no-break space",
-          "{}\u200bx": "zero-width space", "{}" + MARK: "byte-order mark", "{}\x1b": "control character"}
+          "{}\u200bx": "zero-width space", "{}" + MARK: "byte-order mark", "{}\x1b": "control character",
+          "{}\u202c": "invisible", "\u3000{}": "invisible", "\u201e{}\u201c": "quotes"}
 
 
 class Case(unittest.TestCase):
@@ -53,6 +55,10 @@ class Names(Case):
         self.assertRegex(said, "STREAM_ADDR: .*/stream.*CHANGELOG.md")
         self.assertIn("GS_LOCATION: the value ends with a space", said)
 
+    def test_values_that_the_service_reads_are_checked_first(self):
+        for settings in ({"JWT_SECRET": "short"}, {"GS_CORS_ORIGINS": "no origin"}, {"GS_TRUSTED_PROXIES": "1.2.3"}):
+            self.assertIn(next(iter(settings)), self.refused(**settings))
+
     def test_a_check_changes_nothing(self):
         done = self.cluster.run("serve", "--check", **self.node.environment())
         self.assertEqual((done.returncode, self.data.exists()), (0, False), done)
@@ -60,7 +66,8 @@ class Names(Case):
     def test_a_distorted_name_is_rejected(self):
         for name, reason in (("DATABASE_URL ", "ends with a space"), (" GS_JWT_AUDIENCE", "begins with a space"),
                              ("JWT_DENY_FILE\u200b", "zero-width"), ("gs_suspend_after", "GS_SUSPEND_AFTER"),
-                             (MARK + "GS_REGION", "byte-order mark"), (MARK + "GS_INVENTED", "unknown")):
+                             (MARK + "GS_REGION", "byte-order mark"), (MARK + "GS_INVENTED", "unknown"),
+                             ("export DATABASE_URL", "DATABASE_URL=VALUE"), (f"GS_KEY: {SECRET}", "GS_KEY=VALUE")):
             self.assertIn(reason, self.refused(**{name: SECRET}), name)
 
     def test_a_mark_before_a_name_is_skipped(self):
@@ -94,6 +101,11 @@ class Values(Case):
                                               else {}), f"{name}: the value .*{reason}", form)
         self.assertIn("GS_TRUST: the value is enclosed", self.refused(GS_TRUST=f"'{self.node.trust_line}'"))
         self.assertIn("GS_JWT_ISSUER: the value has more than one line", self.refused("--jwt-issuer", "a\nb"))
+        self.assertIn("GS_SEEDS: the value has an item in quotes", self.refused(GS_SEEDS='a:1,"b:2"'))
+        self.assertIn("comment", self.refused(JWT_SECRET=None, JWT_SECRET_FILE=self.save(f"{SECRET}\n# new\n")))
+        for command in ("backup", "restore", "verify", "compact", "salvage", "split"):
+            done = self.cluster.run(command, self.cluster.directory + "/backup", GS_DATA_DIR=f"{self.data} # ours")
+            self.assertRegex(done.stderr, "GS_DATA_DIR: .*comment", command)
         done = self.cluster.run("token", "--subject", "a", "--scopes", "admin", JWT_SECRET=f'"{SECRET}"')
         self.assertEqual((done.stdout, "JWT_SECRET is enclosed in quotes" in done.stderr), ("", True), done)
 
@@ -110,6 +122,7 @@ class Values(Case):
     def test_a_revoked_id_or_key_id_with_stray_characters_is_rejected(self):
         key = base64.b64encode(SECRET.encode()).decode()
         for form, reason in (('"{}"', "quotes"), ('"{}",', "quote"), ("{},", "comma"), ("{}\u00a0", "no-break"),
+                             ("{},c", "comma"), ("[{}]", "bracket"),
                              ("\u2018{}\u2019", "quotes")):
             self.assertRegex(self.refused(JWT_DENY_FILE=self.save(f"a\n{form.format('b')}\n")), f"line 2: .*{reason}")
             self.assertRegex(self.refused(JWT_KEYS_FILE=self.save(f"{form.format('k')} HS256 {key}\n")),
@@ -146,6 +159,18 @@ class StoredNames(Case):
             self.node.stop()
             renamed = self.cluster.run("serve", **{**self.node.environment(), "GS_CLUSTER": "game"})
             self.assertIn("cannot be renamed", renamed.stderr)
+
+    def test_a_name_is_not_guessed_while_the_database_is_down(self):
+        with Postgres() as server:
+            self.node.extra.update(DATABASE_URL=server.create("game"), GS_CLUSTER="game\r")
+            self.node.start()
+            self.node.write("player/ada", increment("/n"))
+            self.node.stop()
+            self.node.extra["GS_CLUSTER"] = "game"
+            self.node.start()
+            self.assertEqual(self.node.state("player/ada"), {"n": 1})
+            self.node.stop()
+        self.assertRegex(self.refused(GS_CLUSTER="game\r"), "GS_CLUSTER: .*unavailable")
 
     def test_a_store_whose_path_has_stray_characters_is_not_replaced(self):
         for path in (f"{self.data}\r", f"{self.data} # ours"):
