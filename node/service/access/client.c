@@ -47,11 +47,12 @@ int gs_trusted_proxies_parse(const char *text, struct gs_trusted_proxies *ret_pr
         length = strcspn(at, ", ");
         snprintf(address, sizeof address, "%.*s", (int)(length < sizeof address ? length : sizeof address - 1), at);
         if (proxies.count == GS_TRUSTED_PROXIES_MAX) {
-            return gs_problem_set(problem, GS_EINVAL, NULL, "more than %d proxies", GS_TRUSTED_PROXIES_MAX);
+            return gs_problem_set(problem, GS_EINVAL, "GS_TRUSTED_PROXIES", "more than %d proxies",
+                                  GS_TRUSTED_PROXIES_MAX);
         }
         if (length >= sizeof address ||
             !parse_proxy(address, &proxies.addresses[proxies.count], &proxies.prefix_bits[proxies.count])) {
-            return gs_problem_set(problem, GS_EINVAL, NULL,
+            return gs_problem_set(problem, GS_EINVAL, "GS_TRUSTED_PROXIES",
                                   "\"%.*s\" is not an IP address or a network such as 10.0.0.0/8", (int)length, at);
         }
         proxies.count++;

@@ -29,10 +29,11 @@ int gs_cors_parse(const char *text, struct gs_cors *ret_cors, struct gs_problem 
     for (const char *at = text + strspn(text, ", "); *at != '\0'; at += length + strspn(at + length, ", ")) {
         length = strcspn(at, ", ");
         if (cors.count == GS_CORS_ORIGINS_MAX) {
-            return gs_problem_set(problem, GS_EINVAL, NULL, "more than %d origins", GS_CORS_ORIGINS_MAX);
+            return gs_problem_set(problem, GS_EINVAL, "GS_CORS_ORIGINS", "more than %d origins", GS_CORS_ORIGINS_MAX);
         }
         if (!origin_valid(at, length)) {
-            return gs_problem_set(problem, GS_EINVAL, NULL, "\"%.*s\" is not an origin like https://play.example",
+            return gs_problem_set(problem, GS_EINVAL, "GS_CORS_ORIGINS",
+                                  "\"%.*s\" is not an origin like https://play.example",
                                   (int)(length < 100 ? length : 100), at);
         }
         memcpy(cors.origins[cors.count++], at, without_default_port(at, length));
