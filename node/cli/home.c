@@ -23,8 +23,7 @@ struct request {
 };
 
 static void show_missing(struct gs_slice missing) {
-    gs_print(
-        "Homes are not active for this type yet. All regions can write to it until these regions confirm the schema:");
+    gs_print("Homes are not active for this type yet. Its writes fail until these regions confirm the schema:");
     for (struct gs_items each = gs_items_of(missing); gs_items_next(&each);) {
         const struct gs_slice name = gs_item_text(each.value);
         gs_print(" %.*s", (int)name.length, (const char *)name.bytes);

@@ -94,7 +94,6 @@ globalstate_exe = executable(
     'backend/schema_data_use.c',
     'backend/schema_export.c',
     'backend/schema_folder.c',
-    'backend/schema_homes.c',
     'backend/schema_lint.c',
     'backend/schema_location.c',
     'backend/schema_manifest.c',

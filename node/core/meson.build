@@ -89,6 +89,7 @@ core_lib = static_library(
     'forks/repeat_plan.c',
     'forks/saved_records.c',
     'home/accessors.c',
+    'home/admit.c',
     'home/agree.c',
     'home/asked.c',
     'home/ended.c',

@@ -417,6 +417,12 @@ void sim_homes_check_lag(struct sim_world *world, const struct sim_node *node) {
     }
 }
 
+static bool is_declared(const struct gs_core *core) {
+    const struct gs_home_type *home = gs_home_type_find(core, type);
+    return home != NULL && home->wanted;
+}
+
+/* Only a node that lacks the schema may write without a home. The model requires a single line of all other writes. */
 static struct sim_home_call draw_call(struct sim_world *world, const struct sim_node *node) {
     static const enum sim_home_kind kinds[] = {SIM_HOME_SET,  SIM_HOME_SET,  SIM_HOME_SET,    SIM_HOME_SET,
                                                SIM_HOME_SWAP, SIM_HOME_SWAP, SIM_HOME_DELETE, SIM_HOME_READ,
@@ -424,7 +430,7 @@ static struct sim_home_call draw_call(struct sim_world *world, const struct sim_
     const struct sim_homes *homes = world->homes;
     struct sim_home_call drawn = {.first = (uint32_t)sim_below(&world->rng, SIM_THINGS)};
     drawn.count = sim_chance(&world->rng, 30) ? 2 : 1;
-    if (gs_home_step_of(node->core, type) < GS_HOME_STOPS) {
+    if (!is_declared(node->core) && gs_home_step_of(node->core, type) == GS_HOME_NONE) {
         return drawn;
     }
     if (homes->count > RECENT && !sim_requests_are_few(world) && sim_chance(&world->rng, 20)) {
@@ -442,11 +448,6 @@ static struct sim_home_call draw_call(struct sim_world *world, const struct sim_
         drawn.value = (node->index + 1 + (uint32_t)sim_below(&world->rng, world->plan.nodes - 1)) % world->plan.nodes;
     }
     return drawn;
-}
-
-static bool is_declared(const struct gs_core *core) {
-    const struct gs_home_type *home = gs_home_type_find(core, type);
-    return home != NULL && home->wanted;
 }
 
 void sim_homes_act(struct sim_world *world) {

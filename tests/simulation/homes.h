@@ -10,7 +10,7 @@
 enum { SIM_HOME_CALLS_MAX = 2048, SIM_THINGS = 3 };
 
 enum sim_home_kind {
-    SIM_HOME_EARLY, /* a write at a node where the type has no homes yet; it does not change the register */
+    SIM_HOME_EARLY, /* a write at a node that has not received the schema; it does not change the register */
     SIM_HOME_SET,
     SIM_HOME_SWAP, /* a compare-and-set, which requires that the first register holds `value` */
     SIM_HOME_DELETE,

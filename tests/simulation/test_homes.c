@@ -636,6 +636,35 @@ static void test_who_has_stopped_stays_so(void **state) {
     assert_int_equal(gs_home_step_of(world->nodes[0].core, thing), GS_HOME_STOPS);
 }
 
+/* The region fails just after the deployment was admitted. */
+static void test_no_write_precedes_the_agreement(void **state) {
+    struct sim_world *world = *state;
+    struct gs_problem problem = {0};
+    const struct gs_core *core = world->nodes[0].core;
+    assert_int_equal(gs_homes_admit(core, thing, &problem), 0);
+    sim_set_links(world, &world->nodes[2], 3, true);
+    sim_homes_declare(world, &world->nodes[0]);
+    sim_run(world, 5000);
+    for (uint32_t node = 0; node < 2; node++) {
+        const struct sim_home_call *write = begin(world, node, SIM_HOME_SET, 0);
+        assert_in_range(finish(world, write, SIM_HOME_REFUSED), 0, 1000);
+        assert_non_null(strstr(write->why, "region-2 has not yet confirmed"));
+    }
+    assert_int_equal(gs_homes_admit(core, thing, &problem), 0);
+    assert_int_equal(gs_homes_admit(core, gs_slice_make("other", 5), &problem), GS_EHOME);
+    assert_non_null(strstr(problem.detail, "region-2 is unreachable"));
+    sim_set_links(world, &world->nodes[2], 3, false);
+    sim_run(world, 10000);
+    write_at(world, 1);
+}
+
+static void test_the_first_write_waits_for_the_agreement(void **state) {
+    struct sim_world *world = *state;
+    set_distance(world, 150);
+    sim_homes_declare(world, &world->nodes[0]);
+    assert_in_range(write_at(world, 0), 300, 1500);
+}
+
 static void test_a_retired_region_rests(void **state) {
     struct sim_world *world = *state;
     sim_order_retirement(world, &world->nodes[0]);
@@ -950,6 +979,8 @@ int main(void) {
         SCENE(test_a_retired_region_rests),
         SCENE(test_a_retired_region_still_knows_what_is_overruled),
         cmocka_unit_test_setup_teardown(test_who_has_stopped_stays_so, open_plain, close_world),
+        cmocka_unit_test_setup_teardown(test_no_write_precedes_the_agreement, open_plain, close_world),
+        cmocka_unit_test_setup_teardown(test_the_first_write_waits_for_the_agreement, open_plain, close_world),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -36,7 +36,7 @@ if (step === "prepare") {
 } else if (step === "await-members") {
     await inEveryRegion("the other regions", async (gs) => (await gs.api.getCluster()).membersAgreed);
 } else {
-    // Until all regions have confirmed a schema, its homes are not enforced, so no player may be admitted.
+    // Until all regions have confirmed a schema, the writes of its type wait or fail.
     for (const type of TYPES_WITH_HOMES) {
         await inEveryRegion(`the homes of ${type}`, async (gs) => (await gs.api.getSchema({ type })).homes?.agreed);
     }

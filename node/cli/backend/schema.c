@@ -70,8 +70,6 @@ int gs_cli_schema(int argc, char **argv) {
          .flag = &session.client.is_forced},
         {"strict", "apply, rollback: fail and store nothing if there is a warning", .flag = &session.is_strict},
         {"prune", "apply: also remove the schemas, actions and tables that have no file", .flag = &session.prunes},
-        {"pending-homes", "apply, rollback: accept that new homes wait for a suspended region",
-         .flag = &session.accepts_pending_homes},
         {"changed-types", "apply, rollback: accept that a column of a table changes its type",
          .flag = &session.accepts_changed_types},
         {"contradictions", "apply, rollback: with --strict, accept stored data that contradicts a schema",
@@ -109,9 +107,6 @@ int gs_cli_schema(int argc, char **argv) {
     session.client.directory = rolls_back ? NULL : words[1];
     if (!applies && !rolls_back && (session.is_dry_run || session.client.is_forced || session.is_strict)) {
         return gs_cli_usage("schema", "--strict, --dry-run and --force are options of apply and rollback");
-    }
-    if (!applies && !rolls_back && session.accepts_pending_homes) {
-        return gs_cli_usage("schema", "--pending-homes is an option of apply and rollback");
     }
     if (!applies && !rolls_back && session.accepts_changed_types) {
         return gs_cli_usage("schema", "--changed-types is an option of apply and rollback");

@@ -3,7 +3,6 @@
 #include "node/base/assertion.h"
 #include "node/base/items.h"
 #include "node/base/system/terminal.h"
-#include "node/cli/backend/schema_homes.h"
 #include "node/cli/backend/schema_lint.h"
 #include "node/cli/backend/schema_location.h"
 #include "node/cli/backend/schema_revision.h"
@@ -248,9 +247,6 @@ static int plan_shard(struct gs_schema_session *session, struct target *target) 
     if (status == 0) {
         print_removed(session, &target->removed, "to remove");
         status = status_of(session, gs_schema_timers_check(&session->client, deployment, &session->warning_count));
-    }
-    if (status == 0 && !session->accepts_pending_homes) {
-        status = status_of(session, gs_schema_homes_check(&session->client, folder, &session->warning_count));
     }
     return status;
 }

@@ -284,9 +284,6 @@ int gs_calls_run(struct gs_core *core, struct gs_command *command) {
         return await_load(core, command, &run.missing->key);
     }
     gs_action_run_release(&run);
-    if (error == 0 && !call->is_dry_run) {
-        error = gs_homes_admit_call(core, &call->write, &command->result.write.items->problem);
-    }
     error = error != 0 ? error : gs_homes_extend_needs(core, command);
     if (error != 0 || call->is_dry_run || call->write.change_count == 0) {
         return end_without_event(command->result.write.items, error);

@@ -1,8 +1,10 @@
 /* Switches a type to homes. Each member declares its progress in gs.homes/TYPE:
  *
- * - KNOWS: it has applied the schema that says "home", and continues to write.
- * - STOPS: all live members have declared KNOWS, so it stops writing to the type.
+ * - KNOWS: it has applied the schema that says "home". A member of release 0.8 still writes to the type.
+ * - STOPS: all live members have declared KNOWS, and this one no longer writes to the type.
  * - OWNED: all live members have stopped. From now on only the home writes, and it has applied their earlier writes.
+ *
+ * This node stops writing as soon as it applies the schema, so gs_homes_admit rejects one that would stop it for long.
  *
  * A member that finds another at OWNED also moves to OWNED, because all members of that time had stopped. A member that
  * joins later is at NONE, and has never written to the type. When the schema says "anywhere" again, each member returns
@@ -56,7 +58,7 @@ const struct gs_home_type *gs_home_type_find(const struct gs_core *core, struct 
     return core->homes->types.count == 0 ? NULL : (const struct gs_home_type *)gs_table_find(&core->homes->types, type);
 }
 
-/* The schema's setting takes effect on this node only when the log has the node's corresponding step. */
+/* Homes begin and end on this node only when the log has the node's corresponding step. */
 enum gs_home_step gs_home_step_of(const struct gs_core *core, struct gs_slice type) {
     const struct gs_home_type *home = gs_home_type_find(core, type);
     if (home != NULL && gs_home_is_only_told(home)) {
@@ -69,13 +71,7 @@ enum gs_home_step gs_home_step_of(const struct gs_core *core, struct gs_slice ty
     if (current && home->ours.step == GS_HOME_OWNED) {
         return GS_HOME_OWNED;
     }
-    /* Other members may already write as homes, or rely on this node having stopped. The next tick declares that
-     * step. */
-    bool stopped = home->stopped_round > 0 && home->stopped_round == home->greatest.round;
-    if (home->wanted && (stopped || home->ours.step >= GS_HOME_STOPS || home->greatest.step == GS_HOME_OWNED)) {
-        return GS_HOME_STOPS;
-    }
-    return current ? home->ours.step : GS_HOME_NONE;
+    return home->wanted || current ? GS_HOME_STOPS : GS_HOME_NONE;
 }
 
 struct gs_home_type *gs_home_type_add(struct gs_core *core, struct gs_slice type) {
@@ -93,9 +89,10 @@ struct gs_home_type *gs_home_type_add(struct gs_core *core, struct gs_slice type
 }
 
 /* A pending key whose node has been in contact may be about to write to the type, so the switch waits for it. */
-static bool has_never_run(const struct gs_core *core, const gs_public_key *key) {
-    const struct gs_member_entry *member = gs_members_find(core, key);
-    return gs_joining_is_pending(core, key) && (member == NULL || member->record.length == 0);
+bool gs_homes_await(const struct gs_core *core, const struct gs_trust_entry *trusted) {
+    const struct gs_member_entry *member = gs_members_find(core, &trusted->key);
+    const bool has_run = member != NULL && member->record.length > 0;
+    return gs_stable_counts(core, trusted) && (has_run || !gs_joining_is_pending(core, &trusted->key));
 }
 
 /* Counts the live members that have not reached the step in this round, and lists up to `max` of them. */
@@ -106,7 +103,7 @@ static uint32_t find_missing(const struct gs_core *core, struct gs_slice map, st
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         char key[GS_MEMBER_ID_SIZE];
         struct gs_home_step_taken taken = {0};
-        if (!gs_stable_counts(core, trusted) || has_never_run(core, &trusted->key)) {
+        if (!gs_homes_await(core, trusted)) {
             continue;
         }
         taken = read_step(gs_map_get(map, (const char *)gs_member_id(&trusted->key, key).bytes));
@@ -118,16 +115,6 @@ static uint32_t find_missing(const struct gs_core *core, struct gs_slice map, st
         }
     }
     return missing;
-}
-
-/* Steps are recorded by key, so a late declaration of a lost incarnation can overwrite this one's STOPS.
- * `stopped_round` keeps the stop in force until the next tick declares it again. After a start, the stop is inferred if
- * all members have declared the round. */
-static void note_stop(const struct gs_core *core, struct gs_home_type *home, struct gs_slice map) {
-    if (home->ours.step >= GS_HOME_STOPS ||
-        (home->ours.step == GS_HOME_KNOWS && find_missing(core, map, home->ours, 0, NULL) == 0)) {
-        home->stopped_round = home->ours.round > home->stopped_round ? home->ours.round : home->stopped_round;
-    }
 }
 
 static int refresh(struct gs_core *core, struct gs_slice type) {
@@ -154,7 +141,6 @@ static int refresh(struct gs_core *core, struct gs_slice type) {
             struct gs_home_step_taken taken = read_step(gs_read_value(&reader));
             home->greatest = is_greater(taken, home->greatest) ? taken : home->greatest;
         }
-        note_stop(core, home, map);
         if (shown != (gs_home_step_of(core, type) == GS_HOME_OWNED)) {
             gs_cells_invalidate_views(core);
         }
@@ -230,26 +216,4 @@ int gs_home_next_step(const struct gs_core *core, const struct gs_home_type *hom
     }
     gs_buffer_close(&steps);
     return error;
-}
-
-int gs_homes_admit(struct gs_slice type, bool at_home, struct gs_problem *problem) {
-    if (at_home && type.length > GS_HOME_TYPE_MAX) {
-        return gs_problem_set(problem, GS_EINVAL, "/writes", "\"home\" requires a type name of at most %d bytes",
-                              GS_HOME_TYPE_MAX);
-    }
-    return 0;
-}
-
-int gs_homes_admit_call(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem) {
-    struct gs_keeper keeper;
-    for (uint32_t i = 0; i < write->change_count; i++) {
-        const struct gs_slice type = write->changes[i].aggregate_type;
-        const struct gs_home_type *home = gs_home_type_find(core, type);
-        if (home != NULL && home->wanted && gs_home_step_of(core, type) < GS_HOME_STOPS &&
-            gs_joining_has_others(core) && !gs_keepers_can_begin(core, &keeper)) {
-            return gs_problem_set(problem, GS_EHOME, "", "the type %.*s has no homes yet: %s", (int)type.length,
-                                  (const char *)type.bytes, keeper.why);
-        }
-    }
-    return 0;
 }

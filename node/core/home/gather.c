@@ -175,6 +175,8 @@ static int locate_home(struct gathering *gathering, struct home *home) {
             snprintf(home->why, sizeof home->why, "this region has not yet caught up with the other regions");
         } else if (gs_homes_missing(core, home->type, 1, &region) > 0) {
             snprintf(home->why, sizeof home->why, "region %s has not yet confirmed that the type has homes", region);
+            const char *why = NULL;
+            home->away = gs_homes_find_absent(core, &why) != NULL;
         }
         return 0;
     }

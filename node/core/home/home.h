@@ -63,7 +63,7 @@ enum {
 /* This node's progress in switching a type to homes. */
 enum gs_home_step {
     GS_HOME_NONE,  /* all regions accept writes */
-    GS_HOME_KNOWS, /* all regions still accept writes, and this one is ready to switch */
+    GS_HOME_KNOWS, /* only declared: this region has applied the schema; gs_home_step_of reports STOPS */
     GS_HOME_STOPS, /* this region accepts no writes until all regions have stopped */
     GS_HOME_OWNED  /* each aggregate has its home */
 };
@@ -78,8 +78,7 @@ struct gs_home_type {
     bool wanted;                 /* the schema says "home" */
     struct gs_home_step_taken ours;
     struct gs_home_step_taken greatest; /* the furthest step that any member has declared */
-    uint64_t stopped_round; /* the last switch to homes (its `round`) for which this node stopped writes, or 0 */
-    uint64_t told_round;    /* the switch to homes (its `round`) that a peer has reported, or 0 */
+    uint64_t told_round;                /* the switch to homes (its `round`) that a peer has reported, or 0 */
     char name[];
 };
 
@@ -140,12 +139,12 @@ int gs_home_next_step(const struct gs_core *core, const struct gs_home_type *hom
 /* Stores in `ret_regions` the names of up to `max` regions for which the type's switch to homes is waiting, and returns
  * their number. The names are valid until the trust file changes. */
 uint32_t gs_homes_missing(const struct gs_core *core, struct gs_slice type, uint32_t max, const char **ret_regions);
-/* If `at_home` is true, checks that the type's schema may set "writes":"home". Returns 0, or GS_EINVAL with a
- * `problem` if the type's name is too long. */
-int gs_homes_admit(struct gs_slice type, bool at_home, struct gs_problem *problem);
-/* Returns GS_EHOME with a `problem` if an action's write relies on homes that several running regions cannot have until
- * another one starts (gs_keepers_can_begin). Each of them would otherwise pay the same reward. */
-int gs_homes_admit_call(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem);
+/* Returns a region that could not take part in a switch to homes now, and sets `*ret_why` to a phrase such as "is
+ * suspended". Returns NULL if there is none. */
+const char *gs_homes_find_absent(const struct gs_core *core, const char **ret_why);
+/* Checks that the type's schema may set "writes":"home". Returns 0, or with a `problem` GS_EINVAL if the type's name is
+ * too long, and GS_EHOME if that would begin a switch while a region is absent. */
+int gs_homes_admit(const struct gs_core *core, struct gs_slice type, struct gs_problem *problem);
 /* True if the writes of some type need homes. If a switch to homes has stopped a type's writes, sets `*ret_awaited` to
  * a region for which it is waiting, as gs_homes_missing does. */
 bool gs_homes_are_needed(const struct gs_core *core, const char **ret_awaited);

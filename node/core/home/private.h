@@ -5,6 +5,11 @@
 #include "node/core/home/follow.h"
 #include "node/core/home/home.h"
 
+struct gs_trust_entry;
+
+/* True if a switch to homes needs the confirmation of this other member. */
+bool gs_homes_await(const struct gs_core *core, const struct gs_trust_entry *trusted);
+
 /* The state of the module home.h. */
 struct gs_homes {
     struct gs_table types; /* the types that have or once had homes */

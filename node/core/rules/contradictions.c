@@ -73,7 +73,7 @@ static int admit(struct gs_core *core, struct gs_command *command, bool has_aggr
     command->result.contradictions.version = current != NULL ? current->version : 0;
     int error = gs_rules_read(command->request.contradictions.document, arena, rules, problem);
     error = error != 0 ? error : gs_volatile_admit(core, type, rules->volatile_ttl_ms, problem);
-    error = error != 0 ? error : gs_homes_admit(type, rules->at_home, problem);
+    error = error != 0 || !rules->at_home ? error : gs_homes_admit(core, type, problem);
     error = error != 0 || rules->check.length == 0 ? error : gs_check_try(core, rules->check, problem);
     error = error != 0 ? error
                        : gs_renames_admit(core, type, has_aggregates, command->request.contradictions.restored_links,

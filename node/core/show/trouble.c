@@ -390,7 +390,7 @@ static void add_launch(struct list *list) {
     trouble->patience_ms = AGREEMENT_MS;
     DETAIL(trouble, "%s: %s",
            has_begun ? "grants and `initial` amounts cannot be spent"
-                     : "an `initial` amount can count twice, no type has homes, and named grants cannot be spent",
+                     : "an `initial` amount can count twice, homes are unavailable, and named grants cannot be spent",
            keeper.why);
     REMEDY(trouble,
            "start %s, or remove the regions that have never run from the trust files; see docs/runbook.md, "
@@ -580,7 +580,15 @@ static void add_homes(struct list *list) {
     if (core->mode.catching_up || gs_failure_is_waiting(core) || !gs_homes_are_needed(core, &awaited)) {
         return;
     }
-    bool is_explained = false;
+    /* This comes first, because the remedies for an unreachable home, such as a suspension, would not help. */
+    struct gs_trouble *trouble = awaited != NULL ? add(list, "home_unreachable", awaited) : NULL;
+    if (trouble != NULL) {
+        trouble->patience_ms = AGREEMENT_MS;
+        DETAIL(trouble, "%s has not yet confirmed that a type has homes: writes of that type fail", awaited);
+        REMEDY(trouble, "start or retire %s, or withdraw the homes; see docs/homes.md, \"Enable or disable homes\"",
+               awaited);
+    }
+    bool is_explained = awaited != NULL;
     for (uint32_t i = 0; i < core->origins.count; i++) {
         is_explained = add_holder(list, core->origins.list[i]) || is_explained;
     }
@@ -588,18 +596,12 @@ static void add_homes(struct list *list) {
     if (!is_explained && !gs_keepers_is_alone(core)) {
         gs_keeper_find_designated(core, gs_slice_make("", 0), gs_slice_make("", 0), &keeper);
     }
-    const char *region = awaited != NULL ? awaited : keeper.is_agreed ? NULL : keeper.awaited;
-    struct gs_trouble *trouble = region != NULL ? add(list, "home_unreachable", region) : NULL;
-    if (trouble == NULL) {
-        return;
-    }
-    trouble->patience_ms = AGREEMENT_MS;
-    if (awaited != NULL) {
-        DETAIL(trouble, "%s has not yet confirmed that a type has homes: writes of that type fail", region);
-    } else {
+    trouble = !keeper.is_agreed && keeper.awaited != NULL ? add(list, "home_unreachable", keeper.awaited) : NULL;
+    if (trouble != NULL) {
+        trouble->patience_ms = AGREEMENT_MS;
         DETAIL(trouble, "new aggregates with homes can fail: %s", keeper.why);
+        REMEDY(trouble, "start or upgrade %s; see docs/runbook.md, \"Writes fail for lack of a home\"", keeper.awaited);
     }
-    REMEDY(trouble, "start or upgrade %s; see docs/runbook.md, \"Writes fail for lack of a home\"", region);
 }
 
 static void add_forks(struct list *list) {

@@ -23,7 +23,7 @@ static int find_target(struct gs_action_run *run, const struct gs_script_target 
         return error;
     }
     const struct gs_home_type *homes = gs_home_type_find(run->core, name->type);
-    if (homes == NULL || !homes->wanted) { /* while the regions switch to homes, timers are accepted and wait */
+    if (homes == NULL || !homes->wanted) {
         return gs_problem_set(problem, GS_ECHECK, "", "timers require \"writes\":\"home\" in the schema of \"%.*s\"",
                               (int)name->type.length, (const char *)name->type.bytes);
     }

@@ -2,12 +2,10 @@
  *
  * - the first event of a member, without which nobody can draw a grant (node/core/peers/joining.h);
  * - the event in which a region gives up its share of a dropped bounded counter (node/core/write/spend.h). A write that
- *   came before that event would go to the old counter, and not create a new one;
- * - the steps by which the members give a type homes. Only then may a named change contain any op.
+ *   came before that event would go to the old counter, and not create a new one.
  *
  * When the time is up, the write is carried out with what is known. */
 #include "node/core/drain/drain.h"
-#include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/joining.h"
@@ -128,22 +126,6 @@ static bool awaits_shares(struct gs_core *core, const struct gs_write_change *ch
     return result > 0;
 }
 
-static bool are_all_linked(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->config.trust->count; i++) {
-        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (gs_joining_counts(core, trusted) && !gs_relay_reaches(core, &trusted->key)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static bool awaits_homes(const struct gs_core *core, const struct gs_write_change *change) {
-    const struct gs_home_type *home = change->once.length > 0 ? gs_home_type_find(core, change->aggregate_type) : NULL;
-    return home != NULL && home->wanted && gs_home_step_of(core, change->aggregate_type) < GS_HOME_STOPS &&
-           are_all_linked(core);
-}
-
 int gs_delays_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     bool declarations = false;
@@ -153,7 +135,7 @@ int gs_delays_await(struct gs_core *core, struct gs_command *command, uint32_t f
         bool waits = awaits_declarations(core, command, write);
         bool lacks = false;
         for (uint32_t j = 0; j < write->change_count && !waits && !lacks; j++) {
-            lacks = awaits_shares(core, &write->changes[j]) || awaits_homes(core, &write->changes[j]);
+            lacks = awaits_shares(core, &write->changes[j]);
         }
         if ((waits || lacks) && gs_idempotency_known(core, command, i) == NULL) {
             declarations = waits;

@@ -25,7 +25,7 @@ function disagreed({ aggregateType, missing }, cluster) {
   const running = cluster ? missing.filter((region) => !away(cluster, region)) : [];
   const stopped = missing.filter((region) => !running.includes(region));
   return [
-    h("p", null, `Homes (owner regions) are not in effect for the type ${aggregateType} until all regions confirm the schema change. Until then, every region accepts writes.`),
+    h("p", null, `Homes (owner regions) are not in effect for the type ${aggregateType} until all regions confirm the schema change. Until then, its writes wait or fail.`),
     stopped.map((region) => h("p", { class: "warn", "data-key": region }, named(region), " has not confirmed the change. Start it or restore its network connection. If it is permanently lost, retire it: ", h("code", null, `globalstate retire ${region}`))),
     running.length > 0 && h("p", { class: "quiet" }, `Confirmation from ${list(running)} is pending. This takes a few seconds.`)];
 }

@@ -29,6 +29,8 @@ enum {
     SCANNED_AT_ONCE = 256, /* the most aggregates in one step of the core */
     SHOWN_MAX = 100,
     SCAN_MS = 10000,
+    ABSENT_MS = 3000, /* how long new homes wait for a region, which may only be connecting or have stalled */
+    ABSENT_RETRY_MS = 50,
     ATTEMPTS_MAX = 64, /* while other requests change the same schema */
     PAGE = 3           /* schemas; each may have as many values as it has bytes, and a document has a cap of both */
 };
@@ -226,6 +228,10 @@ static int take_page(struct gs_request *request, struct gs_response *response, s
     struct against *against = request->state;
     struct gs_command *command = gs_step_result(request);
     (void)response;
+    if (command->error == GS_EHOME && gs_mono_ms() + SCAN_MS < against->end_mono_ms + ABSENT_MS) {
+        gs_command_free(command);
+        return gs_await_timer(request, ABSENT_RETRY_MS, scan_page);
+    }
     int error = gs_command_fault(command, fault);
     if (error == 0 &&
         against->after.length == 0) { /* of the first page: a later change of the schema fails the write */

@@ -74,7 +74,7 @@
       "200":
         description: The schema is in effect. With `dryRun`, the schema is acceptable but was not stored.
         content: {application/json: {schema: {$ref: "#/components/schemas/SchemaSet"}}}
-    x-problems: [too_large, type_mismatch, invalid_path, precondition_failed, volatile_type, rename_conflict, region_retired, draining, starting, store_outcome_unknown]
+    x-problems: [too_large, type_mismatch, invalid_path, precondition_failed, volatile_type, rename_conflict, home_unreachable, region_retired, draining, starting, store_outcome_unknown]
   delete:
     operationId: deleteSchema
     x-lane: worker
@@ -118,8 +118,8 @@ Schema:
       enum: [anywhere, home]
       description: >-
         With `home`, each aggregate has one owner region (its home) at any moment. A write in another region waits until
-        ownership has been transferred to that region. The setting takes effect when all regions have confirmed it.
-        `homes` lists the regions that have not confirmed it yet.
+        ownership has been transferred to that region. Writes also wait until all regions have confirmed the setting,
+        so the node rejects a schema that adds it while a region is unreachable or suspended.
     expiry:
       type: string
       enum: [prompt, confirmed]
@@ -183,8 +183,8 @@ Schema:
         agreed:
           type: boolean
           description: >-
-            True if all regions have confirmed the setting, so that each aggregate has a home. Until then, every region
-            continues to accept writes independently.
+            True if all regions have confirmed the setting, so that each aggregate has a home. Until then, writes wait
+            or fail.
         missing: {type: array, items: {$ref: "#/components/schemas/Region"}, description: "The regions that have not confirmed the setting yet."}
 IndexProgress:
   type: object

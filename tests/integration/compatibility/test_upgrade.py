@@ -290,6 +290,32 @@ class FromPrevious(unittest.TestCase):
         assert_equal_digests(*cluster)
         return types()
 
+    def test_homes_that_are_pending_at_the_upgrade(self):
+        cluster = self.enterContext(Cluster(self.previous, node_type=UpgradableNode))
+        old, new, absent = cluster
+        cluster.wait_linked()
+        absent.stop()
+        gain = builders.patch(builders.increment("/n"))
+        for kind in ("sword", "shield"):
+            old.call("PUT", "/schema/" + kind, {"writes": "home"})
+            self.assertEqual(old.call("PATCH", f"/state/{kind}/a", gain).status, 200)
+        wait_for("the writes", lambda: new.call("GET", "/state/shield/a").status == 200)
+        new.upgrade()
+        wait_for("the missing region", lambda: new.call("GET", "/schema/sword").json.get("homes") == {
+            "agreed": False, "missing": [absent.region]})
+        self.assertEqual(new.state("sword/a"), {"n": 1})
+        for answer in (new.call("PATCH", "/state/sword/a", gain),
+                       new.call("POST", "/state/sword/a/home", {"region": old.region})):
+            self.assertEqual((answer.status, answer.json.get("code")), (503, "home_unreachable"), answer)
+            self.assertIn(f"region {absent.region} has not yet confirmed", answer.json["detail"])
+        wait_for(lambda: new.call("GET", "/health"),
+                 lambda: b"has not yet confirmed that a type has homes" in new.call("GET", "/health").body)
+        self.assertEqual(new.call("PUT", "/schema/shield", {"writes": "anywhere"}).status, 200)
+        self.assertEqual(new.call("PATCH", "/state/shield/a", gain).json.get("state"), {"n": 2})
+        self.assertEqual(old.call("PATCH", "/state/sword/a", gain).status, 200)
+        absent.start()
+        self.assertEqual(new.call_linked("PATCH", "/state/sword/a", gain).json.get("state"), {"n": 3})
+
     def test_a_claim_takes_a_home_from_the_previous_version(self):
         cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
         old, new = cluster

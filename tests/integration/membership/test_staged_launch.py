@@ -2,6 +2,7 @@
 
 usage: test_staged_launch.py GLOBALSTATE
 """
+import signal
 import sys
 import tempfile
 import unittest
@@ -133,22 +134,25 @@ class StagedLaunch(unittest.TestCase):
         wait_for("the end of the warning", lambda: warning(self.eu) is None)
         self.assertEqual(spend(self.us, "purse/ada", 70).json["state"], {"gold": 0})
 
-    def test_half_of_the_regions_reject_an_action_that_needs_a_home(self):
+    def test_homes_need_more_than_half_of_the_regions(self):
         with open(self.cluster.trust_file, "a", encoding="utf-8") as trust:
             trust.write(create_key(self.cluster, "sa-east", self.cluster.directory + "/key") + "\n")
-        self.eu.start_alone()
-        succeed(self.eu.call("PUT", "/schema/hero", {"writes": "home"}))
+        start(self.eu, self.us)
         source = action('ctx.change("hero", "ada", {{op = "increment", path = "/gold", by = 5}})')
         succeed(self.eu.call("PUT", "/actions/claim", {"source": source}))
-        succeed(self.eu.call("POST", "/actions/claim", {}))
-        start(self.us)
-        self.cluster.wait_converged()
-        for node in (self.eu, self.us):
-            self.assertEqual(node.call("POST", "/actions/claim", {}).json.get("code"), "home_unreachable")
+        self.assertIn(f"{AP} has never joined", self.eu.call("PUT", "/schema/hero", {"writes": "home"}).json["detail"])
         start(self.ap)
-        wait_for("the homes", lambda: self.us.call("GET", "/state/hero/ada/home").json.get("agreed"))
-        succeed(self.us.call_linked("POST", "/actions/claim", {}, WAIT))
-        self.assertEqual(self.us.state("hero/ada"), {"gold": 10})
+        succeed(self.eu.call_linked("PUT", "/schema/hero", {"writes": "home"}))
+        succeed(self.eu.call("POST", "/actions/claim", {}))
+        self.assertTrue(self.eu.call("GET", "/state/hero/ada/home").json["agreed"])
+
+    def test_one_region_has_homes_once_it_trusts_no_other(self):
+        self.eu.start_alone()
+        self.assertEqual(self.eu.call("PUT", "/schema/hero", {"writes": "home"}).status, 503)
+        self.cluster.write(self.cluster.trust_file, self.eu.trust_line + "\n")
+        self.eu.process.send_signal(signal.SIGHUP)
+        succeed(self.eu.call_linked("PUT", "/schema/hero", {"writes": "home"}))
+        self.assertEqual(self.eu.write("hero/ada", increment("/gold")).json["home"], {"region": EU})
 
     def test_a_reboot_needs_a_confirmation(self):
         start(self.eu, self.us)

@@ -139,16 +139,14 @@ class ByHand(Case):
             for entry in self.eu.call("GET", f"/audit?kind=admin&target=/peers/{AP}/suspend").json["entries"]])
 
     def check_deployment(self) -> None:
-        """Homes that the suspended region has to confirm get a warning, and agreed ones do not."""
+        """Homes that the suspended region would have to confirm are rejected, and agreed ones are not."""
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "hero.json").write_text('{"writes":"home"}')
         self.assertNotIn("warning", self.command(self.eu, "schema", "apply", str(folder), "--strict"))
         (folder / "sword.json").write_text('{\n"writes":"home"}')
-        warning = f"sword.json:2: sword gets no homes while {AP} is suspended"
-        self.assertIn(warning, self.command(self.eu, "schema", "apply", str(folder), "--strict", status=1))
+        self.assertRegex(self.command(self.eu, "schema", "apply", str(folder), status=1),
+                         f"sword.json, line 2, .*{AP} is suspended")
         self.assertEqual(self.eu.call("GET", "/schema/sword").status, 404)
-        self.assertIn("in force", self.command(self.eu, "schema", "apply", str(folder), "--strict", "--pending-homes"))
-        self.assertIn(warning, self.command(self.eu, "schema", "apply", str(folder)))
 
     def test_refusals_takeover_and_return(self) -> None:
         self.begin()

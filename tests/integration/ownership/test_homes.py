@@ -164,25 +164,26 @@ class Together(Homes):
         self.assertEqual((sorted(sold), len(refused)), (list(range(20)), 100))
 
     def test_a_type_changes(self):
-        """Writes go on all the while, and the region that has not agreed is named."""
+        """Homes begin only while all regions can confirm them, and the first write waits for that."""
         self.cluster[AP].kill()
-        self.cluster[EU].call("PUT", "/schema/shield", {"writes": "home"})
         shield = "/state/shield/a"
-        schema = wait_for("who is missing", lambda: next((
-            answer.json for answer in [self.cluster[US].call("GET", "/schema/shield")]
-            if answer.json.get("homes") == {"agreed": False, "missing": [AP]}), None))
-        self.assertIn(f"until these regions confirm the schema: {AP}", self.command(US, "shield/a"))
-        self.assertEqual(self.cluster[US].call("PUT", "/schema/shield", schema).status, 200)  # as it was shown
-        early = self.cluster[US].call("POST", shield + "/home", {"region": EU})
-        self.assertEqual((early.status, early.json.get("code")), (503, "home_unreachable"), early)
-        self.assertIn(f"region {AP} has not yet confirmed", early.json["detail"])
-        for region in (EU, US):
-            self.assertIn(self.cluster[region].call("PATCH", shield, take("x") if region == EU else {"ops": []}).status,
-                          (200, 201))
-            self.cluster.wait_converged()
+        wait_for("the region is lost", lambda: any(
+            peer["reach"] == "none" for peer in self.cluster[EU].status()["peers"]))
+        for path in ("/schema/shield", "/schema/shield?dryRun=true"):
+            early = self.cluster[EU].call("PUT", path, {"writes": "home"})
+            self.assertEqual((early.status, early.json.get("code")), (503, "home_unreachable"), early)
+            self.assertIn(f"{AP} is unreachable", early.json["detail"])
+        self.assertEqual(self.cluster[EU].call("GET", "/schema/shield").status, 404)
+        self.assertEqual(self.cluster[EU].call("PUT", "/schema/shield", {"closed": False}).status, 200)
+        schema = self.cluster[EU].call("GET", "/schema/sword").json
+        self.assertEqual(self.cluster[EU].call("PUT", "/schema/sword", {**schema, "closed": False}).status, 200)
         self.cluster[AP].start()
         self.cluster.wait_linked()
-        wait_for("all have agreed", lambda: self.cluster[AP].call("GET", shield + "/home").json.get("agreed"))
+        self.cluster.wait_agreed()
+        self.assertEqual(self.cluster[EU].call("PUT", "/schema/shield", {"writes": "home"}).status, 200)
+        first = self.cluster[EU].call("PATCH", shield, take("x"))
+        self.assertEqual((first.status, first.json.get("home")), (200, {"region": EU}), first)
+        self.cluster.wait_converged()
         self.assertEqual(self.cluster[AP].call("PATCH", shield, take("y")).status, 422)
         wait_for("its home is shown", lambda: "home" in self.cluster[AP].call("GET", shield).json)
         self.cluster[EU].call("PUT", "/schema/shield", {})
