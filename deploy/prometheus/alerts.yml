@@ -257,7 +257,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: >-
-            {{ with $labels.shard }}Shard {{ . }}: {{ end }}Retention in {{ $labels.instance }} removed unprocessed
+            {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.instance }} no longer has unprocessed
             events of {{ $labels.subscription }}
           runbook: "runbook.md#a-subscription-falls-behind"
       - alert: GlobalStateQuarantine

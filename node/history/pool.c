@@ -4,6 +4,7 @@
 #include "node/base/system/queue_delay.h"
 #include "node/history/fed_reader.h"
 #include "node/history/pool_renewal.h"
+#include "node/model/truncation.h"
 #include "node/store/index/published_ops.h"
 #include "node/store/outage.h"
 
@@ -31,6 +32,9 @@ struct gs_history_pool {
     bool following;                     /* it is lent */
     _Atomic uint64_t generation;
     _Atomic uint64_t lost_before; /* the log lacks events of the generations below this one */
+    _Atomic uint64_t hold_drops;
+    uint64_t holds_epoch; /* in which `holds` were collected */
+    struct gs_buffer holds;
     bool attached;
     const struct gs_store *store;               /* borrowed while it is attached */
     uint32_t job_count;                         /* of the readers that jobs have or are waiting for */
@@ -66,6 +70,7 @@ void gs_history_pool_free(struct gs_history_pool *pool) {
     pthread_cond_destroy(&pool->returned);
     pthread_mutex_destroy(&pool->lock);
     gs_erased_free(pool->erased);
+    gs_buffer_close(&pool->holds);
     free(pool);
 }
 
@@ -401,6 +406,33 @@ void gs_history_raise_generation(struct gs_history_pool *pool, bool went_back) {
         pool->lost_before = pool->generation + 1;
     }
     pool->generation++;
+}
+
+uint64_t gs_history_holds_epoch(struct gs_history_pool *pool) {
+    return pool->generation + pool->hold_drops;
+}
+
+void gs_history_set_holds(struct gs_history_pool *pool, uint64_t epoch, struct gs_buffer *holds) {
+    pthread_mutex_lock(&pool->lock);
+    gs_buffer_close(&pool->holds);
+    pool->holds = *holds;
+    pool->holds_epoch = epoch;
+    pthread_mutex_unlock(&pool->lock);
+    *holds = (struct gs_buffer){0};
+}
+
+void gs_history_drop_holds(struct gs_history_pool *pool) {
+    pool->hold_drops++;
+}
+
+void gs_history_limit_truncation(struct gs_history_pool *pool, struct gs_truncation *truncation) {
+    pthread_mutex_lock(&pool->lock);
+    if (pool->holds.length > 0 && pool->holds_epoch == gs_history_holds_epoch(pool)) {
+        gs_buffer_append(&truncation->holds, pool->holds.bytes, pool->holds.length);
+    } else {
+        truncation->low = 0;
+    }
+    pthread_mutex_unlock(&pool->lock);
 }
 
 void gs_history_pool_note_damage(struct gs_history_pool *pool) {

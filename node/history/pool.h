@@ -14,6 +14,7 @@
 #include "node/store/store.h"
 
 struct gs_history_pool;
+struct gs_truncation;
 
 enum {
     GS_HISTORY_READERS = 4,
@@ -71,6 +72,15 @@ uint64_t gs_history_generation(struct gs_history_pool *pool);
 bool gs_history_went_back(struct gs_history_pool *pool, uint64_t generation);
 /* Only the event loop calls this function. */
 void gs_history_raise_generation(struct gs_history_pool *pool, bool went_back);
+
+/* Retention keeps the events that the region's subscriptions need. It removes nothing until their holds are set, which
+ * must happen again in each generation and after gs_history_drop_holds. Any thread may call these functions. */
+/* Returns a number that changes whenever the holds become invalid. Read it before you collect them. */
+uint64_t gs_history_holds_epoch(struct gs_history_pool *pool);
+/* Takes `holds`, an array of struct gs_truncation_hold, and leaves the buffer empty. An empty array counts as unset. */
+void gs_history_set_holds(struct gs_history_pool *pool, uint64_t epoch, struct gs_buffer *holds);
+void gs_history_drop_holds(struct gs_history_pool *pool);
+void gs_history_limit_truncation(struct gs_history_pool *pool, struct gs_truncation *truncation);
 
 /* A borrower has met damage (GS_ECORRUPT). */
 void gs_history_pool_note_damage(struct gs_history_pool *pool);

@@ -7,6 +7,7 @@
  *   - the states that take its place are no newer than the rewind point (rewind_point.h), where a suspension is
  * possible;
  *   - no verdict that is still to come needs it (rules/judging.h);
+ *   - no subscription of this region still needs it (node/history/pool.h);
  *   - all of its events are past the period for which their types are to be remembered (retention.h).
  * No record goes while an origin is forked: its history may have to be built again. Batches in quarantine, and those
  * that wait, are not in the log.
@@ -27,10 +28,17 @@ enum {
     GS_TRUNCATE_CHANGES_MAX = 256  /* … and changes in them; the last record may go past it */
 };
 
+/* No event of the type after `position` may go. That also stops the types that share its retention rule. */
+struct gs_truncation_hold {
+    uint64_t position;
+    char type[GS_ID_BYTES_MAX + 1]; /* "": all types */
+};
+
 struct gs_truncation {
     const struct gs_retention *retention; /* borrowed; it outlives the store's thread */
     struct gs_vector stable;              /* owned: nothing beyond it goes */
     uint64_t low;                         /* nor anything after this position */
+    struct gs_buffer holds;               /* owned; an array of struct gs_truncation_hold */
     uint64_t rewind_position;             /* no state after this position may take the place of events; 0: any may */
     uint64_t now_ms;                      /* wall clock */
     uint32_t turn;                        /* counts steps, so that every type gets its turn */

@@ -91,7 +91,7 @@ CASES = {
     "GlobalStateEventsAtRisk": ([gauge("gs_subscription_retention_used_percent", 2, 51, ',subscription="mail"')],
                                 "An unprocessed event of mail in eu has reached 51% of its retention period"),
     "GlobalStateEventsLost": ([counter("gs_subscription_gone", 1, ',subscription="mail"', phase=100)],
-                              "Retention in eu removed unprocessed events of mail", 100),
+                              "eu no longer has unprocessed events of mail", 100),
     "GlobalStateQuarantine": ([gauge("gs_quarantine_batches", 0, 3)],
                               "eu has quarantined 3 batches from other regions"),
     "GlobalStateFork": ([gauge("gs_forked_origins", 0, 1)],

@@ -228,6 +228,7 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
         gs_request_keeper_put(node->requests, &update->requests);
     }
     if (update->truncation != NULL) {
+        gs_history_limit_truncation(gs_gateway_history(node->gateway), update->truncation);
         gs_store_thread_truncate(node->store, update->truncation);
         update->truncation = NULL;
     }

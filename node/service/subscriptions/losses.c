@@ -1,6 +1,9 @@
 #include "node/service/subscriptions/losses.h"
 
 #include "node/history/locate.h"
+#include "node/model/truncation.h"
+
+#include <stdio.h>
 
 /* Retention has removed none of the subscription's events after this position. */
 static int find_floor(struct gs_queue *queue) {
@@ -67,6 +70,23 @@ int gs_losses_store(struct gs_queue *queue) {
     bool is_stale = queue->stored_position <= queue->floor && queue->reach.position > queue->stored_position;
     is_stale = is_stale || queue->stores_foreign;
     return queue->ours && is_stale ? gs_queue_store(queue, GS_QUEUE_PLACE, (struct gs_slice){0}, &problem) : 0;
+}
+
+void gs_losses_add_holds(const struct gs_queue *queue, struct gs_buffer *holds) {
+    const struct gs_work *work = &queue->work;
+    uint64_t first = queue->reach.position;
+    first = work->count > 0 && work->items[0].position < first ? work->items[0].position : first;
+    for (uint32_t i = 0; i < work->parked_count; i++) {
+        first = work->parked[i].position < first ? work->parked[i].position : first;
+    }
+    for (uint32_t i = 0; i == 0 || i < queue->settings.type_count; i++) {
+        struct gs_truncation_hold hold = {.position = first > 0 ? first - 1 : 0};
+        if (queue->settings.type_count > 0) {
+            const struct gs_slice type = queue->settings.types[i];
+            (void)snprintf(hold.type, sizeof hold.type, "%.*s", (int)type.length, (const char *)type.bytes);
+        }
+        gs_buffer_append(holds, &hold, sizeof hold);
+    }
 }
 
 uint64_t gs_losses_retention_ms(const struct gs_queue_settings *settings, const struct gs_retention *retention) {

@@ -1,4 +1,4 @@
-/* Tracks the events that a subscription loses to retention, and how close it is to losing more. This header is private
+/* Keeps a subscription's events from retention, and tracks those that it has lost anyway. This header is private
  * to its folder. */
 #ifndef GS_NODE_SUBSCRIPTIONS_LOSSES_H
 #define GS_NODE_SUBSCRIPTIONS_LOSSES_H
@@ -13,6 +13,10 @@ int gs_losses_collect(struct gs_queue *queue);
 /* Stores the subscription's position if the stored one is no longer in the log, or names events of another shard.
  * Otherwise a restarted node could not determine which removed events matched. Returns the errors of gs_queue_store. */
 int gs_losses_store(struct gs_queue *queue);
+/* Appends a struct gs_truncation_hold for each of the subscription's types, which keeps its unread, unacknowledged and
+ * parked events. Call it after gs_queue_count, which locates the parked events and skips those that do not match. */
+void gs_losses_add_holds(const struct gs_queue *queue, struct gs_buffer *holds);
+
 /* The shortest retention among the subscription's types, or GS_RETENTION_FOREVER. `retention` may be NULL. */
 uint64_t gs_losses_retention_ms(const struct gs_queue_settings *settings, const struct gs_retention *retention);
 

@@ -1,7 +1,8 @@
-/* The metrics of subscriptions. They show each one's state at its last use or background count. */
+/* The metrics and health of subscriptions. They show each one's state at its last use or background count. */
 #include "node/service/subscriptions/registry.h"
 
 #include "node/base/clock.h"
+#include "node/core/show/trouble_text.h"
 
 #include <inttypes.h>
 
@@ -24,11 +25,15 @@ static uint64_t seconds_of(const struct gs_queue_shown *shown) {
     return shown->lag.since_ms == 0 || shown->lag.since_ms > now_ms ? 0 : (now_ms - shown->lag.since_ms) / 1000;
 }
 
+/* When the oldest unacknowledged or parked event was written, or `now_ms` if there is none. */
+static uint64_t oldest_ms_of(const struct gs_queue_shown *shown, uint64_t now_ms) {
+    const uint64_t since_ms = shown->lag.since_ms != 0 && shown->lag.since_ms < now_ms ? shown->lag.since_ms : now_ms;
+    return shown->parked_since_ms != 0 && shown->parked_since_ms < since_ms ? shown->parked_since_ms : since_ms;
+}
+
 static uint64_t retention_percent_of(const struct gs_queue_shown *shown) {
-    uint64_t now_ms = gs_wall_ms();
-    uint64_t since_ms = shown->lag.since_ms != 0 && shown->lag.since_ms < now_ms ? shown->lag.since_ms : now_ms;
-    since_ms = shown->parked_since_ms != 0 && shown->parked_since_ms < since_ms ? shown->parked_since_ms : since_ms;
-    return (now_ms - since_ms) * 100 / shown->retention_ms;
+    const uint64_t now_ms = gs_wall_ms();
+    return (now_ms - oldest_ms_of(shown, now_ms)) * 100 / shown->retention_ms;
 }
 
 static uint64_t leased_of(const struct gs_queue_shown *shown) {
@@ -64,4 +69,23 @@ void gs_queues_write_metrics(struct gs_queues *queues, struct gs_buffer *out) {
                     retention_percent_of, out);
     }
     pthread_mutex_unlock(&queues->lock);
+}
+
+bool gs_queues_get_trouble(struct gs_queues *queues, struct gs_trouble *ret_trouble) {
+    const uint64_t now_ms = gs_wall_ms();
+    uint64_t since_ms = now_ms;
+    pthread_mutex_lock(&queues->lock);
+    for (const struct gs_queue *queue = queues->list; queue != NULL; queue = queue->next) {
+        const uint64_t oldest_ms = oldest_ms_of(&queue->shown, now_ms);
+        if (queue->shown.ours && oldest_ms < since_ms && since_ms - oldest_ms > queue->shown.retention_ms) {
+            since_ms = oldest_ms + queue->shown.retention_ms;
+            *ret_trouble = (struct gs_trouble){.code = "retention_held", .since_ms = since_ms};
+            DETAIL(ret_trouble, "retention waits for unacknowledged or parked events of the subscription %s",
+                   queue->name);
+            REMEDY(ret_trouble, "run its worker and retry its parked events, or delete the subscription; see "
+                                "docs/runbook.md, \"A subscription falls behind\"");
+        }
+    }
+    pthread_mutex_unlock(&queues->lock);
+    return since_ms < now_ms;
 }

@@ -278,6 +278,9 @@ int gs_queue_store(struct gs_queue *queue, enum gs_queue_part part, struct gs_sl
         gs_queue_unload(queue);
         return error;
     }
+    if (part == GS_QUEUE_ALL || !queue->ours) { /* it may need earlier events, or those of other types */
+        gs_history_drop_holds(gs_gateway_history(queue->gateway));
+    }
     queue->ours = queue->written = true;
     queue->work.parked_changed = false;
     queue->stores_foreign = false;

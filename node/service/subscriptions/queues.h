@@ -9,6 +9,7 @@
  * 3. After the node has confirmed an acknowledgment, this region never delivers the event again.
  * 4. Events of one aggregate are delivered in the order of this region's log (see work.h for details).
  * 5. With the setting `storedIn`, an event is delivered only when so many regions have stored it.
+ * 6. This region's retention removes no event that is unread, unacknowledged or parked.
  *
  * The position is replicated in a gs.subscription aggregate, so it survives the loss of a region. Each region writes
  * only its own member of that aggregate, and delivers each event to its own workers. A region without a member
@@ -20,6 +21,7 @@
 #define GS_NODE_SUBSCRIPTIONS_QUEUES_H
 
 #include "node/auth/auth.h"
+#include "node/core/show/trouble.h"
 #include "node/model/retention.h"
 #include "node/runtime/gateway/gateway.h"
 
@@ -96,5 +98,7 @@ int gs_queues_retry(struct gs_queue_call *call, struct gs_slice events);
 
 /* Appends the subscriptions' metrics to `out` for /metrics. It never waits for the node's state machine. */
 void gs_queues_write_metrics(struct gs_queues *queues, struct gs_buffer *out);
+/* Returns true and describes the health condition if a subscription holds retention back. It does not wait either. */
+bool gs_queues_get_trouble(struct gs_queues *queues, struct gs_trouble *ret_trouble);
 
 #endif

@@ -1,5 +1,7 @@
 #include "node/service/subscriptions/registry.h"
 
+#include "node/base/system/log.h"
+#include "node/model/truncation.h"
 #include "node/service/subscriptions/losses.h"
 
 #include <globalstate/json.h>
@@ -182,16 +184,28 @@ int gs_event_names_read(struct gs_slice value, const char *field, struct gs_aren
     return names == NULL ? GS_ENOMEM : 0;
 }
 
-/* True: there is more to be counted. */
-static bool count_on(struct gs_queues *queues, struct gs_slice name) {
-    struct gs_queue *queue = NULL;
-    bool more = gs_queues_enter(queues, name, &queue) == 0 &&
-                (queue->past.reader != NULL || gs_queue_begin_read(queue) == 0) && gs_queue_count(queue) == 0 &&
-                gs_losses_store(queue) == 0 && queue->lag.more && !atomic_load(&queues->ended);
-    if (queue != NULL) {
-        gs_queues_leave(queues, queue);
+/* Counts a subscription's events, and appends its holds. Returns 0 also if it has been deleted. */
+static int examine(struct gs_queues *queues, struct gs_slice name, struct gs_buffer *holds) {
+    const size_t length = holds->length;
+    int error = 0;
+    bool more = true;
+    for (uint32_t counts = 0; more && counts < COUNTS_MAX; counts++) {
+        struct gs_queue *queue = NULL;
+        error = gs_queues_enter(queues, name, &queue);
+        const bool is_deleted = error == GS_ENOTFOUND || (error == 0 && !queue->ours);
+        error = error != 0 || queue->past.reader != NULL ? error : gs_queue_begin_read(queue);
+        error = error != 0 ? error : gs_queue_count(queue);
+        holds->length = length;
+        if (error == 0 && !is_deleted) {
+            gs_losses_add_holds(queue, holds);
+        }
+        more = error == 0 && gs_losses_store(queue) == 0 && queue->lag.more && !atomic_load(&queues->ended);
+        error = is_deleted ? 0 : error;
+        if (queue != NULL) {
+            gs_queues_leave(queues, queue);
+        }
     }
-    return more;
+    return error;
 }
 
 /* Frees the subscriptions that were last loaded before `generation`. */
@@ -209,27 +223,46 @@ static void free_outdated(struct gs_queues *queues, uint64_t generation) {
     pthread_mutex_unlock(&queues->lock);
 }
 
-/* Updates the lags of this region's subscriptions for /metrics. */
-static void update_lags(struct gs_queues *queues) {
+/* After a restore, later records can bring subscriptions that are not listed yet, so all of these records are held. */
+static void hold_later_records(struct gs_history_pool *pool, struct gs_buffer *holds) {
+    struct gs_truncation_hold hold = {0};
+    struct gs_history_reader *reader = NULL;
+    uint64_t indexed = 0;
+    if (gs_history_borrow_early(pool, &reader) == 0) {
+        (void)reader->methods->extent(reader, &hold.position, &indexed);
+        gs_history_return(pool, reader);
+    }
+    gs_buffer_append(holds, &hold, sizeof hold);
+}
+
+/* Updates the lags of this region's subscriptions for /metrics, and their holds on retention. */
+static void update_lags(struct gs_queues *queues, struct gs_history_pool *pool) {
     struct gs_buffer names = {0};
+    struct gs_buffer holds = {0};
     struct gs_queue_counts count = {0};
-    struct gs_history_pool *pool = gs_gateway_history(queues->gateway);
-    const uint64_t generation = pool != NULL ? gs_history_generation(pool) : 0;
+    const uint64_t generation = gs_history_generation(pool);
+    const uint64_t epoch = gs_history_holds_epoch(pool);
+    if (atomic_load(&queues->retention) != NULL) {
+        hold_later_records(pool, &holds);
+    }
     int error = gs_queues_names(queues, &names, &count);
+    uint32_t examined = 0;
     const char *name = (const char *)names.bytes;
     for (uint32_t i = 0; i < count.all && error == 0 && !atomic_load(&queues->ended); i++, name += strlen(name) + 1) {
-        uint32_t counts = 0;
-        while (count_on(queues, gs_slice_make(name, strlen(name))) && ++counts < COUNTS_MAX) {
-        }
+        examined += examine(queues, gs_slice_make(name, strlen(name)), &holds) == 0 ? 1 : 0;
+    }
+    if (error == 0 && examined == count.all) {
+        gs_history_set_holds(pool, epoch, &holds);
     }
     if (error == 0) {
         free_outdated(queues, generation);
     }
     gs_buffer_close(&names);
+    gs_buffer_close(&holds);
     gs_shelf_return(&queues->shelf, NULL);
 }
 
-/* Events are counted before retention can remove them. */
+/* Retention advances only with the holds. */
 static uint64_t pause_ms(struct gs_queues *queues) {
     static const struct gs_queue_settings all_types;
     uint64_t ms = gs_losses_retention_ms(&all_types, atomic_load(&queues->retention)) / 4;
@@ -238,8 +271,17 @@ static uint64_t pause_ms(struct gs_queues *queues) {
 
 static void monitor(void *context) {
     struct gs_queues *queues = context;
-    if (gs_gateway_catching_up_since(queues->gateway) == 0) {
-        update_lags(queues);
+    struct gs_history_pool *pool = gs_gateway_history(queues->gateway);
+    if (pool != NULL && gs_gateway_catching_up_since(queues->gateway) == 0) {
+        update_lags(queues, pool);
+    }
+    struct gs_trouble trouble;
+    const bool was_holding = queues->is_holding;
+    queues->is_holding = gs_queues_get_trouble(queues, &trouble);
+    if (queues->is_holding && !was_holding) {
+        gs_log(GS_LOG_WARNING, "retention_held", "%s; %s", trouble.detail, trouble.remedy);
+    } else if (was_holding && !queues->is_holding) {
+        gs_log(GS_LOG_INFO, "over", "retention_held: resolved");
     }
     gs_background_request(&queues->monitor, pause_ms(queues));
 }

@@ -15,7 +15,8 @@ struct gs_queues {
     struct gs_queue *list;
     struct gs_shelf shelf;
     atomic_bool ended;
-    struct gs_background monitor;                 /* the job that updates the lags for /metrics */
+    struct gs_background monitor;                 /* the job that updates the lags and the holds on retention */
+    bool is_holding;                              /* that job has logged retention_held */
     const struct gs_retention *_Atomic retention; /* borrowed; NULL if events are retained indefinitely */
 };
 

@@ -12,7 +12,8 @@ struct name {
     const char *type; /* borrowed: of the retention, of the base, or "*" */
     uint64_t ms;
     uint64_t floor;
-    bool walks; /* in the walk under way */
+    uint64_t limit; /* the last position that its floor may reach */
+    bool walks;     /* in the walk under way */
     bool done;
 };
 
@@ -57,7 +58,8 @@ static void add_name(struct step *step, const char *type) {
     if (step->name_count < NAMES_MAX) {
         step->names[step->name_count++] = (struct name){.type = type,
                                                         .ms = gs_retention_ms(step->truncation->retention, name),
-                                                        .floor = gs_base_floor(step->engine->base, name)};
+                                                        .floor = gs_base_floor(step->engine->base, name),
+                                                        .limit = step->truncation->low};
     }
 }
 
@@ -79,6 +81,18 @@ static const struct name *name_of(const struct step *step, struct gs_slice type)
         }
     }
     return &step->names[0];
+}
+
+static void apply_holds(struct step *step) {
+    const struct gs_truncation_hold *holds = (const void *)step->truncation->holds.bytes;
+    for (size_t i = 0; i < step->truncation->holds.length / sizeof *holds; i++) {
+        const struct name *held = holds[i].type[0] != '\0' ? name_of(step, slice_of(holds[i].type)) : NULL;
+        for (struct name *name = step->names; name < step->names + step->name_count; name++) {
+            if ((held == NULL || held == name) && holds[i].position < name->limit) {
+                name->limit = holds[i].position;
+            }
+        }
+    }
 }
 
 static int touch(struct step *step, uint64_t position, const struct gs_event_change *change) {
@@ -261,17 +275,17 @@ static int read_within_rewind_point(struct step *step, uint64_t floor) {
     return error;
 }
 
-/* With all that have the same period and floor. */
+/* With all that have the same period, floor and limit. */
 static int walk(struct step *step, const struct name *first) {
     uint64_t ms = first->ms;
     uint64_t floor = first->floor;
     for (uint32_t i = 0; i < step->name_count; i++) {
         struct name *name = &step->names[i];
-        name->walks = !name->done && name->ms == ms && name->floor == floor;
+        name->walks = !name->done && name->ms == ms && name->floor == floor && name->limit == first->limit;
         name->done = name->done || name->walks;
     }
     step->ms = ms;
-    step->limit = step->truncation->low;
+    step->limit = first->limit;
     int error = step->truncation->rewind_position > 0 ? read_within_rewind_point(step, floor) : read_from(step, floor);
     if (error == 0 && step->at > floor) {
         error = carry_out(step);
@@ -300,6 +314,7 @@ int gs_truncate_step(const struct gs_truncate_engine *engine, const struct gs_tr
     step->records_left = GS_TRUNCATE_RECORDS_MAX;
     step->changes_left = GS_TRUNCATE_CHANGES_MAX;
     list_names(step);
+    apply_holds(step);
     int error = gs_base_copy(&step->base, engine->base);
     bool moved = false;
     for (uint32_t i = 0; error == 0 && i < step->name_count; i++) {

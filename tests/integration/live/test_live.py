@@ -618,14 +618,10 @@ class Truncated(Live):
         socket = self.connect("combat/*")
         old = self.snapshot(socket)["cursor"]
         socket.close()
-        for name, types, ack in (("mail", ["player"], 60), ("both", ["player", "combat"], 60),
-                                 ("fights", ["combat"], 1)):
-            self.node.call("PUT", f"/subscriptions/{name}", {"types": types, "ackSeconds": ack})
+        self.node.call("PUT", "/subscriptions/mail", {"types": ["player"]})  # does not hold back another rule
         for n in range(70):
             if n % 10 == 5:
                 self.write("player/a")
-            if n == 1:  # by a worker that dies
-                self.assertTrue(self.take("fights")["events"])
             self.node.call("POST", "/events", {"events": [
                 {"aggregateType": "combat", "aggregateId": "a", "eventType": "test", "ops": [increment("/n")]}] * 10})
         wait_for("old events are gone", lambda: self.node.call("GET", "/events/combat/a").json.get("gone", 0) > 0, 70)
@@ -655,7 +651,8 @@ class Truncated(Live):
 
     def check_subscriptions(self, old):
         """Events of a type that is kept are still to be worked on, between those that are gone."""
-        self.node.call("PUT", "/subscriptions/late", {"types": ["player"], "from": old})
+        for name, types in (("late", ["player"]), ("both", ["player", "combat"])):
+            self.node.call("PUT", f"/subscriptions/{name}", {"types": types, "from": old})
         for name in ("mail", "late", "both"):
             versions = []
             while len(versions) < 7 and (taken := self.take(name))["events"]:
@@ -663,7 +660,6 @@ class Truncated(Live):
                 self.node.call("POST", f"/subscriptions/{name}/done", {"lease": taken["lease"]})
             self.assertEqual(versions, list(range(1, 8)), name)
             self.assertEqual(self.node.call("GET", f"/subscriptions/{name}").json["gone"] > 0, name == "both", name)
-        self.assertTrue(self.take("fights")["events"])
 
 
 if __name__ == "__main__":
