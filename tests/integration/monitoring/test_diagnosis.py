@@ -121,10 +121,12 @@ class Storage(unittest.TestCase):
             self.assertIsNone(report["estimatedBytesAtRetention"], "the boss is retained forever")
 
     def test_postgresql_reports_its_tables(self):
-        with Postgres() as db, Cluster(PROGRAM, [EU], DATABASE_URL=db.url(), GS_RETENTION="combat=7d") as cluster:
-            tables = {one["name"]: one for one in self.fill(cluster[EU])["tables"] if not one["file"]}
-            self.assertEqual((tables["delta_log"]["kind"], tables["audit_entries"]["kind"]), ("history", "audit"))
-            self.assertGreater(tables["delta_log"]["bytes"], 20 * 60_000)
+        for layout, audit in (("plain", "audit_log"), ("compact", "audit_names")):
+            with Postgres() as db, Cluster(PROGRAM, [EU], DATABASE_URL=db.url(), GS_RETENTION="combat=7d",
+                                           GS_SQL_LAYOUT=layout) as cluster:
+                tables = {one["name"]: one for one in self.fill(cluster[EU])["tables"] if not one["file"]}
+                self.assertEqual((tables["delta_log"]["kind"], tables[audit]["kind"]), ("history", "audit"))
+                self.assertGreater(tables["delta_log"]["bytes"], 20 * 60_000)
 
 
 if __name__ == "__main__":

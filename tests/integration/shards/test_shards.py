@@ -308,7 +308,7 @@ class Regions(Case):
             self.assertEqual(shard_of(create(cluster[EU], "owned", f"alone{number}").json["aggregateId"], 64), 63)
 
     def test_different_shards_do_not_replicate(self):
-        cluster = self.enterContext(Cluster(PROGRAM, start=False))
+        cluster = self.enterContext(Cluster(PROGRAM, start=False, GS_AWAIT_PEER="off"))
         cluster[EU].extra["GS_SHARD"], cluster[US].extra["GS_SHARD"] = "0/2", "0/3"
         cluster.start()
         for node in cluster:

@@ -22,7 +22,7 @@ class Takeover(unittest.TestCase):
         path = os.path.join(self.cluster.directory, kid)
         public = base64.b64decode(self.cluster.run("keygen", "--region", kid, "--out", path).stdout.split()[1])
         token = self.cluster.run("token", "--key-file", path, "--kid", kid, "--subject", "ada", "--issuer", ISSUER,
-                                 "--audience", AUDIENCE).stdout.strip()
+                                 "--audience", AUDIENCE, "--scopes", "player").stdout.strip()
         return {"kty": "OKP", "crv": "Ed25519", "kid": kid, "x": base64.urlsafe_b64encode(public).decode()}, token
 
     def wait_shared(self, kid):
