@@ -7,6 +7,7 @@ The releases are built from git history below the build folder BUILD.
 import contextlib
 import os
 import shutil
+import re
 import subprocess
 import sys
 import tempfile
@@ -158,7 +159,9 @@ class FromPrevious(unittest.TestCase):
                 said = subprocess.check_output([program, "setup", "list", "--cluster", "game"], cwd=folder, text=True)
                 files.append({path: path.read_bytes() for path in folder.rglob("*") if path.is_file()})
             self.assertEqual(files[0], files[1])
-            self.assertNotIn("differs", said)
+            # The release's proxy lacks IPv6, and it removed a line of its template for a single region.
+            self.assertEqual(set(re.findall(r"its (\w+) differs", said)),
+                             {"GS_PROXY_BIND_IPV6", *["GS_AWAIT_PEER"] * (count == 1)})
             self.assertEqual(("GS_RETENTION is" in said, "GS_SUSPEND_AFTER is" in said), (True, count == 3))
 
     def compare(self, cluster):

@@ -8,4 +8,8 @@ class Allowance(NamedTuple):
     paths: str  # a regular expression for the parts of the result that may differ, such as "/steps/.*"
 
 
-ALLOWANCES: tuple[Allowance, ...] = ()
+ALLOWANCES: tuple[Allowance, ...] = (
+    Allowance("Its tokens have the audience `globalstate` by default",
+              ('commands/token --subject ada --scopes "state:read player" --secret-file DIR/secret --issuer me '
+               '--jti one',), "/output/aud"),
+)
