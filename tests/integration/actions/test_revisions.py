@@ -304,6 +304,26 @@ class Sweeps(unittest.TestCase):
 
 
 class Regions(unittest.TestCase):
+    def test_new_homes_need_every_region(self):
+        cluster = self.enterContext(Cluster(PROGRAM, regions=[EU, US]))
+        eu, us = cluster
+        cluster.wait_linked()
+        with_homes, without = shop(1, **{"hero.json": HOMES}), shop(2, **{"hero.json": {"fields": HOMES["fields"]}})
+        revision_of(apply(eu, with_homes))
+        revision_of(apply(eu, without))
+        cluster.wait_converged()
+        us.kill()
+        wait_for("the outage", lambda: eu.peer(US)["reach"] == "none")
+        for done in (schema(eu, "rollback"), apply(eu, with_homes), apply(eu, with_homes, "--force")):
+            self.assertEqual(done.returncode, 1, done)
+            self.assertIn(f"{US} is unreachable", done.stdout + done.stderr)
+        self.assertEqual((len(history(eu)), result(eu, "buy")), (2, 2))
+        self.assertEqual(eu.patch("hero/ada", {"op": "increment", "path": "/gold", "by": 1}).status, 200)
+        us.start()
+        cluster.wait_linked()
+        revision_of(schema(eu, "rollback"))
+        self.assertEqual(result(eu, "buy"), 1)
+
     def test_one_of_two_concurrent_revisions_wins_whole(self):
         cluster = self.enterContext(Cluster(PROGRAM, regions=[EU, US], network=forwarder.Network()))
         eu, us = cluster
