@@ -429,7 +429,8 @@ void gs_history_limit_truncation(struct gs_history_pool *pool, struct gs_truncat
     pthread_mutex_lock(&pool->lock);
     if (pool->holds.length > 0 && pool->holds_epoch == gs_history_holds_epoch(pool)) {
         gs_buffer_append(&truncation->holds, pool->holds.bytes, pool->holds.length);
-    } else {
+    }
+    if (truncation->holds.length == 0) { /* also if the copy has failed */
         truncation->low = 0;
     }
     pthread_mutex_unlock(&pool->lock);

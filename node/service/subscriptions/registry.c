@@ -251,7 +251,7 @@ static void update_lags(struct gs_queues *queues, struct gs_history_pool *pool) 
     for (uint32_t i = 0; i < count.all && error == 0 && !atomic_load(&queues->ended); i++, name += strlen(name) + 1) {
         examined += examine(queues, gs_slice_make(name, strlen(name)), &holds) == 0 ? 1 : 0;
     }
-    if (error == 0 && examined == count.all) {
+    if (error == 0 && examined == count.all && holds.failed == 0) {
         gs_history_set_holds(pool, epoch, &holds);
     }
     if (error == 0) {
