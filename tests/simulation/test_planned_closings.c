@@ -1,6 +1,5 @@
 /* After a planned step, an origin is closed without the delays of a failure, which are 30 s and 5 s in these runs. */
 #include "node/core/closing/closing.h"
-#include "node/core/closing/retire.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/script/script.h"
@@ -124,17 +123,10 @@ static void test_a_rotation_waits_while_a_member_is_unreachable(void **state) {
     expect_wait(scene, ENDING);
 }
 
-static bool needs_statement(const struct scene *scene) {
-    const struct gs_core *core = scene->world.nodes[HEIR].core;
-    const gs_public_key *key = &gs_registry_find(core, &scene->origin)->key;
-    return gs_retire_find_risk(core, gs_trust_find_key(core->config.trust, key)) != NULL;
-}
-
 /* The region has been idle for longer than a closing waits. */
 static void test_the_retirement_of_a_running_region(void **state) {
     struct scene *scene = *state;
     pass(scene, UINT64_C(3) * WAITING_MS);
-    assert_false(needs_statement(scene));
     scene->world.plan.retires = true;
     sim_order_retirement(&scene->world, &scene->world.nodes[HEIR]);
     const struct sim_play_request *last = sim_play_send(&scene->world, ENDING, SIM_PLAY_DEPOSIT, "a");
@@ -157,20 +149,13 @@ static void test_the_retirement_of_a_silent_region_waits(void **state) {
     expect_wait(scene, HEIR);
 }
 
-static void test_a_cut_off_region_needs_the_statement(void **state) {
-    struct scene *scene = *state;
-    sim_suspensions_fail(&scene->world, ENDING, SIM_SILENCED);
-    pass(scene, AT_ONCE_MS);
-    assert_true(needs_statement(scene));
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
 #define SCENE(test) cmocka_unit_test_setup_teardown(test, open_scene, close_scene)
         SCENE(test_a_rotation_after_an_orderly_stop),        SCENE(test_a_rotation_after_a_crash_waits),
         SCENE(test_an_earlier_orderly_stop_does_not_count),  SCENE(test_a_rotation_waits_while_a_member_is_unreachable),
         SCENE(test_the_retirement_of_a_running_region),      SCENE(test_the_retirement_of_a_stopped_region),
-        SCENE(test_the_retirement_of_a_silent_region_waits), SCENE(test_a_cut_off_region_needs_the_statement),
+        SCENE(test_the_retirement_of_a_silent_region_waits),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

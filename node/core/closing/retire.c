@@ -3,17 +3,14 @@
  * way back: a region that returns does so with a new key. */
 #include "node/core/closing/retire.h"
 #include "node/core/closing/closing.h"
-#include "node/core/closing/lease.h"
 #include "node/core/closing/private.h"
-#include "node/core/closing/suspension.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/log/group.h"
-#include "node/core/origins/registry.h"
 #include "node/core/peers/joining.h"
-#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
+#include "node/core/state/expiry_acks.h"
 #include "node/core/write/write.h"
 #include "node/core/write/writers.h"
 
@@ -73,26 +70,9 @@ static bool needs_heir(const struct gs_core *core, const struct gs_trust_entry *
            (!entry->revoked || (!is_over && gs_joining_has_written(core, &entry->key)));
 }
 
-const char *gs_retire_find_risk(const struct gs_core *core, const struct gs_trust_entry *member) {
-    const struct gs_peer_state *peer = gs_relay_peer(core, &member->key);
-    if (gs_drain_of_region(core, member->region) != NULL) {
-        return NULL;
-    }
-    if (!gs_peer_lease_responds(core, &member->key) || !(peer->heard || peer->is_relayed)) {
-        return "is neither connected nor drained, so it may still be writing";
-    }
-    if (gs_suspension_holds(core, &member->key)) {
-        return "has not merged its writes from before its suspension yet";
-    }
-    for (uint32_t i = 0; i < core->origins.count; i++) {
-        const struct gs_origin_state *of = core->origins.list[i];
-        if (memcmp(&of->key, &member->key, sizeof of->key) == 0 && of->closed == 0 &&
-            (of->forked ||
-             gs_vector_seq(&peer->told, &of->origin) > gs_vector_seq(&core->origins.applied, &of->origin))) {
-            return "has writes that this region has not applied yet";
-        }
-    }
-    return NULL;
+/* A region that is merely connected or fenced may still write, and its link can fail before those writes arrive. */
+static bool has_sent_all_writes(const struct gs_core *core, const struct gs_trust_entry *member) {
+    return gs_drain_of_region(core, member->region) != NULL && !gs_expiry_member_is_merging(core, &member->key);
 }
 
 static int refuse(struct gs_command *command, int code, const char *field, struct gs_slice region, const char *why) {
@@ -130,14 +110,13 @@ static int check(const struct gs_core *core, struct gs_command *command, const s
         return refuse(command, GS_EINVAL, "/rightsTo", heir,
                       "must be a different region that is trusted and not retired");
     }
-    /* A fence is not enough: the region's disk can have unreplicated writes, and it accepts those that need no home. */
-    const char *risk =
-        leaving == NULL || command->request.retire.is_stopped ? NULL : gs_retire_find_risk(core, leaving);
-    return risk == NULL ? 0
-                        : gs_problem_set(&command->result.retire.problem, GS_ENOTLINKED, NULL,
-                                         "%s %s: let it replicate, or stop it and repeat with --stopped "
-                                         "(stopped=true), which discards its unreplicated writes",
-                                         leaving->region, risk);
+    if (leaving == NULL || command->request.retire.is_stopped || has_sent_all_writes(core, leaving)) {
+        return 0;
+    }
+    return gs_problem_set(&command->result.retire.problem, GS_ENOTLINKED, NULL,
+                          "%s may still be writing: drain it first, or stop it and repeat with --stopped "
+                          "(stopped=true), which discards its unreplicated writes",
+                          leaving->region);
 }
 
 /* Sets /heir, and /reason if there is one, of gs.member/KEY. */

@@ -4,7 +4,6 @@
 #include "node/core/closing/failure.h"
 #include "node/core/closing/lease.h"
 #include "node/core/closing/private.h"
-#include "node/core/closing/retire.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
@@ -13,6 +12,7 @@
 #include "node/core/origins/stable.h"
 #include "node/core/peers/joining.h"
 #include "node/core/peers/members.h"
+#include "node/core/peers/relay.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
@@ -415,6 +415,27 @@ struct gs_suspension_report gs_suspension_report(struct gs_report *report, const
     return copy;
 }
 
+/* Returns why suspending a member without a fence could lose acknowledged writes, as a clause that follows its name.
+ * Returns NULL if it is drained, or if it responds, which means that it cannot write, and this node has its events. */
+static const char *find_risk(const struct gs_core *core, const struct gs_trust_entry *member) {
+    const struct gs_peer_state *peer = gs_relay_peer(core, &member->key);
+    if (gs_drain_of_region(core, member->region) != NULL) {
+        return NULL;
+    }
+    if (!gs_peer_lease_responds(core, &member->key) || !(peer->heard || peer->is_relayed)) {
+        return "is neither connected nor drained, so it may still be writing";
+    }
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *of = core->origins.list[i];
+        if (same_key(&of->key, &member->key) && of->closed == 0 &&
+            (of->forked ||
+             gs_vector_seq(&peer->told, &of->origin) > gs_vector_seq(&core->origins.applied, &of->origin))) {
+            return "has writes that this region has not applied yet";
+        }
+    }
+    return NULL;
+}
+
 /* A rejection sets the command's problem, and still returns 0. */
 static int suspend(struct gs_core *core, struct gs_command *command, struct gs_report *report) {
     const struct gs_suspend_request *request = &command->request.suspend;
@@ -439,7 +460,7 @@ static int suspend(struct gs_core *core, struct gs_command *command, struct gs_r
     if (may_propose(core, &target->key) && check(core, &target->key, &command->problem) == 0 &&
         (gs_suspension_describe(core, &target->key).stage == GS_SUSPENSION_NONE || is_stalled(core, &target->key))) {
         const bool is_fenced = request->is_stopped || gs_peer_lease_declared_ms(core, &target->key) > 0;
-        const char *risk = is_fenced ? NULL : gs_retire_find_risk(core, target);
+        const char *risk = is_fenced ? NULL : find_risk(core, target);
         if (request->has_begun) {
             gs_problem_set(&command->problem, GS_ESUSPEND, NULL,
                            "the suspension of %s was aborted, because the links between the regions have changed",

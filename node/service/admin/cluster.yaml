@@ -127,8 +127,7 @@
       later writes. Its rights of bounded counters pass to `rightsTo`, or by default to the region that receives this
       request. A retirement cannot be undone: the region can rejoin only with a new key.
 
-      Without `stopped`, the request fails with `not_linked` unless all writes of the region will arrive: it is drained,
-      or it is connected and this node has applied the events that it reports.
+      Without `stopped`, the request fails with `not_linked` unless the region is drained.
     parameters: [{$ref: "#/components/parameters/Stopped"}]
     requestBody:
       required: false

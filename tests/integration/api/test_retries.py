@@ -83,7 +83,7 @@ class Retries(unittest.TestCase):
         self.assertEqual((taken["events"], self.us.state("hero/ada")), ([], {"n": 1}))
 
     def test_retired(self):
-        succeed(self.us.call("POST", f"/peers/{EU}/retire", {}))
+        succeed(self.us.call("POST", f"/peers/{EU}/retire?stopped=true", {}))
         wait_for("the retirement", lambda: self.eu.patch("hero/eva", ONE).status == 409)
         self.check_replays("region_retired")
 

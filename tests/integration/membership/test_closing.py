@@ -120,7 +120,7 @@ class Closing(unittest.TestCase):
     def test_a_region_is_retired(self):
         self.make_stock(AP, 10)
         origin = self.cluster[AP].status()["origin"]
-        path = f"/peers/{AP}/retire"
+        path = f"/peers/{AP}/retire?stopped=true"
         reader = token("reader", "sync:read state:read state:write")
         self.assertEqual(self.cluster[US].call("POST", path, {}, bearer=reader).status, 403)
         answer = self.cluster[US].call("POST", path, {"rightsTo": EU, "reason": "closed down"})

@@ -93,7 +93,7 @@ class LostTokens(unittest.TestCase):
     def test_a_retired_region_sends_clients_elsewhere(self) -> None:
         cluster = self.start(EU, US)
         eu, us = cluster
-        self.assertEqual(eu.call("POST", f"/peers/{US}/retire", {}).status, 200)
+        self.assertEqual(eu.call("POST", f"/peers/{US}/retire?stopped=true", {}).status, 200)
         wait_for("the retirement", lambda: us.status()["retired"])
         cluster.network.isolate(US)
         wait_for_code("region_retired", us, eu.write("player/ada", increment("/n")).headers["causal-token"])

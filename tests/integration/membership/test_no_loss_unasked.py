@@ -101,23 +101,23 @@ class Statement(Case):
         self.assert_refused("retire", "not_linked", "may still be writing")
         self.order("retire", "--stopped")
 
-    def test_a_connected_region_needs_one_if_its_writes_do_not_arrive(self):
-        self.cluster = self.enterContext(Cluster(PROGRAM, start=False))
-        self.first, us, self.last = self.cluster
-        self.first.extra["GS_TRUST_FILE"] = self.cluster.trust_file + "-without-us"
-        self.cluster.write(self.first.extra["GS_TRUST_FILE"], f"{self.first.trust_line}\n{self.last.trust_line}\n")
-        self.cluster.start()
-        us.write("note/a", increment("/n"))
-        wait_for("the event of us-east", lambda: self.last.call("GET", "/state/note/a").status == 200)
-        self.last.write("note/a", increment("/n"))
-        time.sleep(2)  # several reports of its vector, which no route shows
-        self.assert_refused("retire", "not_linked", "has writes that this region has not applied")
+    def test_a_running_region_must_be_drained_for_its_retirement(self):
+        self.begin()
+        self.assert_refused("retire", "not_linked", "may still be writing: drain it first")
+        self.network.pause(EU, AP)  # the link still counts as up
+        self.assert_refused("retire", "not_linked", "may still be writing")
+        self.assertEqual(sell(self.last).status, 200)
+        self.network.heal()
+        self.drain()
+        wait_for("the retirement", lambda: self.first.call("POST", f"/peers/{AP}/retire").status == 200)
+        wait_for("the rights", lambda: sell(self.first).status == 200, 60)
+        assert_replicated("shop/mount", {"stock": STOCK - 2}, self.first, self.cluster[US])
 
     def test_a_connected_region_keeps_a_write_that_crosses_its_retirement(self):
         self.begin((EU, AP), GS_CLOSE_AFTER="4000")
         time.sleep(6)  # the region is idle for longer than a closing waits
         self.network.pause(EU, AP)
-        self.assertEqual(self.first.call("POST", f"/peers/{AP}/retire").status, 200)
+        self.assertEqual(self.first.call("POST", f"/peers/{AP}/retire?stopped=true").status, 200)
         self.assertEqual(sell(self.last).status, 200)
         origin = self.last.status()["origin"]
         time.sleep(0.5)

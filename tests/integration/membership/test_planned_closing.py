@@ -64,7 +64,7 @@ class PlannedClosing(unittest.TestCase):
 
     def test_a_retirement(self) -> None:
         self.open(REGIONS)
-        self.assertEqual(self.cluster[US].call("POST", f"/peers/{EU}/retire", {}).status, 200)
+        self.assertEqual(self.cluster[US].call("POST", f"/peers/{EU}/retire?stopped=true", {}).status, 200)
         self.wait_inherited(US)
 
 

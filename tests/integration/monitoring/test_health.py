@@ -171,8 +171,8 @@ class Health(unittest.TestCase):
             cluster.wait_linked()
             self.assertEqual(cluster[AP].call("PATCH", "/state/a/b", WRITE).status, 200)
             cluster.wait_converged()
-            done = cluster.run("retire", AP, "--url", f"http://127.0.0.1:{cluster[EU].http_port}", "--token-file",
-                               cluster.token_file)
+            done = cluster.run("retire", AP, "--stopped", "--url", f"http://127.0.0.1:{cluster[EU].http_port}",
+                               "--token-file", cluster.token_file)
             self.assertEqual(done.returncode, 0, done)
             self.wait_problem(cluster[AP], "retired")
             self.assertFalse(self.ready(cluster[AP]))

@@ -287,10 +287,11 @@ class TwoRegions(Case):
         self.assertEqual(self.command("suspend", US, status=1).stderr.count("three or more regions"), len(SHARDS))
         self.assertIn("serves only shard 1", self.command("suspend", US, url=self.url(1), status=2).stderr)
 
-        self.command("retire", US, "--shard", 1)
+        self.command("retire", US, "--stopped", "--shard", 1)
         wait_for("shard 1 has retired the region",
                  lambda: self.node(1).call("GET", "/cluster").json["peers"][0]["retired"], PATIENCE)
-        self.assertEqual([(one["shard"], "alreadyRetired" in one) for one in self.lines("retire", US, "--json")],
+        self.assertEqual([(one["shard"], "alreadyRetired" in one)
+                          for one in self.lines("retire", US, "--stopped", "--json")],
                          [(0, False), (1, True), (2, False)])
         for shard in SHARDS:
             wait_for(f"shard {shard} has retired the region",
