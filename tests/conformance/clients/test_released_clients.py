@@ -11,14 +11,17 @@ import sys
 import tempfile
 from pathlib import Path
 
+from support.http_client import SECRET
 from support.releases import PREVIOUS
 
 
 def take_upgrade_steps(support):
-    """The release's tests give each node a port for streams, which the changelog says to replace with the HTTP port."""
+    """The release's tests give each node a port for streams and a placeholder as its secret. The changelog says to
+    replace both."""
     for path in support.glob("*.py"):
         text = re.sub(r"(\w+)\.http_port, \1\.stream_port, \1\.gossip_port = free_port\(\), .*",
                       r"\1.http_port = \1.stream_port = free_port(); \1.gossip_port = free_port()", path.read_text())
+        text = re.sub(r"(?m)^SECRET = .*", f"SECRET = {SECRET!r}", text)
         path.write_text(re.sub(r' +"STREAM_ADDR": f.*\n', "", text))
 
 
