@@ -187,7 +187,7 @@ static int find_key(struct setup *setup, struct gs_listed_region *region) {
     if (is_taken || (region->has_key && same == NULL && trusted != NULL)) {
         return gs_problem_set(
             &setup->problem, GS_EINVAL, NULL,
-            is_taken ? "the key of %s is revoked, or belongs to another region"
+            is_taken ? "the key of %s is revoked, or belongs to another region; delete it to get a new one"
                      : "the trust file has another key for %s; use globalstate trust rotate to change a key",
             region->name);
     }

@@ -6,6 +6,7 @@
 #include "node/core/closing/private.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
+#include "node/core/identity/catch_up.h"
 #include "node/core/log/group.h"
 #include "node/core/peers/joining.h"
 #include "node/core/replica.h"
@@ -109,6 +110,11 @@ static int check(const struct gs_core *core, struct gs_command *command, const s
     if (*ret_heir == NULL || is_named(*ret_heir, region)) {
         return refuse(command, GS_EINVAL, "/rightsTo", heir,
                       "must be a different region that is trusted and not retired");
+    }
+    if (gs_catch_up_needs_peer(core) != GS_DOUBT_NONE) { /* a retirement would end the wait, and hide the doubt */
+        return gs_problem_set(&command->result.retire.problem, GS_ENOTLINKED, NULL,
+                              "this region's store may be outdated, and only another region can have its later "
+                              "writes: connect one, or first take the way out that GET /health names");
     }
     if (leaving == NULL || command->request.retire.is_stopped || has_sent_all_writes(core, leaving)) {
         return 0;

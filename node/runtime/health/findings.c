@@ -36,7 +36,8 @@ static const struct kind {
      "expiries, timers and tokens end at the wrong time, and the wrong write can win a conflict",
      "synchronize the machine's clock, for example with systemd-timesyncd or chrony"},
     {"cluster_unchecked", CHECK, "no region was checked",
-     "use the URL of a running region, and a token with the scope admin, such as the admin-token of globalstate setup"},
+     "use the URL of a running region with a certificate that this machine trusts (update-ca-certificates), and a "
+     "token with the scope admin, such as the admin-token of globalstate setup"},
     {"database_setup", WARNING, "the node runs, but it can fail later or lose writes",
      "follow that advice; a running node repeats the check when it restarts"},
     {"database_unusable", CHECK, "the node cannot start or serve",

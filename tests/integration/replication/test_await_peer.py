@@ -113,6 +113,8 @@ class Case(unittest.TestCase):
         self.stop_all()
         self.restore(self.node, backup)
         self.start_waiting(LOST)
+        refusal = self.node.call("POST", f"/peers/{self.peers[0].region}/retire?stopped=true", {})
+        self.assertEqual((refusal.status, "may be outdated" in refusal.json["detail"]), (409, True), refusal)
         self.node.stop()
         self.node.extra.update(GS_CATCH_UP_TIMEOUT="0", GS_CLOSE_AFTER="1000")
         self.node.start()
