@@ -368,12 +368,8 @@ static void test_conversion(void **state) {
     run(&plain.link, by_hand);
     run(&converted.link, by_hand);
     run(&converted.link, "CREATE ROLE analyst; GRANT USAGE ON SCHEMA global_state TO analyst; "
-                         "GRANT SELECT ON audit_log TO analyst; CREATE INDEX own_index ON audit_log (status); "
-                         "CREATE VIEW own_view AS SELECT count(*) FROM audit_log");
+                         "GRANT SELECT ON audit_log TO analyst");
     run(&converted.link, "BEGIN");
-    assert_int_equal(gs_pg_layout_make_compact(&converted.link), GS_EIO);
-    assert_true(strstr(converted.link.trouble, "own_index") && strstr(converted.link.trouble, "own_view"));
-    run(&converted.link, "ROLLBACK; DROP INDEX own_index; DROP VIEW own_view; BEGIN");
     assert_int_equal(gs_pg_layout_make_compact(&converted.link), 0);
     run(&converted.link, "COMMIT");
     uint64_t done = 0;

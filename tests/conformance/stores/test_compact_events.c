@@ -602,23 +602,10 @@ static const char *convert(struct pair *pair) {
 }
 
 static void check_conversion(struct pair *pair, const char *preparation) {
-    static const char *const dependents[][2] = {
-        {"CREATE VIEW mine AS SELECT at FROM event_store", "DROP VIEW mine"},
-        {"CREATE INDEX mine ON event_store_2024_01 (seq)", "DROP INDEX mine"},
-        {"CREATE TRIGGER mine BEFORE UPDATE ON event_store_2024_01 FOR EACH ROW EXECUTE FUNCTION "
-         "suppress_redundant_updates_trigger()",
-         "DROP TRIGGER mine ON event_store_2024_01"},
-        {"SET client_min_messages = error; CREATE PUBLICATION mine FOR TABLE event_store_2024_01",
-         "DROP PUBLICATION mine"}};
     ask(pair, PLAIN, preparation);
     play(pair, 100);
     retain(pair, "combat=5d,*=15d");
     store_fixture_close(pair->fixtures[PLAIN]);
-    for (size_t i = 0; i < COUNT(dependents); i++) {
-        ask(pair, PLAIN, dependents[i][0]);
-        assert_non_null(strstr(convert(pair), "mine"));
-        ask(pair, PLAIN, dependents[i][1]);
-    }
     ask(pair, PLAIN, "GRANT USAGE ON SCHEMA global_state TO pg_monitor; GRANT SELECT ON event_store TO pg_monitor");
     assert_string_equal(convert(pair), "");
     store_fixture_open(pair->fixtures[PLAIN]);

@@ -45,6 +45,9 @@ CHANGES = {
     "CREATE POLICY mine ON event_rows USING (true)": "policy mine on table event_rows",
     "GRANT SELECT ON MONTH TO analyst": "grants of table MONTH",
     "CREATE INDEX by_id ON event_rows (aggregate_id)": "index by_id",
+    "CREATE INDEX by_seq ON MONTH (seq)": "index by_seq",
+    "CREATE TRIGGER mine BEFORE UPDATE ON MONTH FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()":
+        "trigger mine on table MONTH",
     "CREATE INDEX by_target ON audit_log (target)": "index by_target",
     "CREATE VIEW events AS TABLE event_store": "rule _RETURN on view events",
     "CREATE VIEW entries AS TABLE audit_log": "rule _RETURN on view entries",
@@ -178,7 +181,8 @@ class OneRegion(Case):
 
     def test_a_publication_prevents_the_conversion(self):
         self.play()
-        for tables in ("TABLE event_rows", "TABLE audit_log", "TABLE delta_log", "ALL TABLES"):
+        (month,), = self.sql("SELECT relid FROM pg_partition_tree('event_rows') WHERE isleaf LIMIT 1")
+        for tables in ("TABLE event_rows", "TABLE " + month, "TABLE audit_log", "TABLE delta_log", "ALL TABLES"):
             with self.subTest(tables):
                 self.sql(f"CREATE PUBLICATION mine FOR {tables}")
                 done = self.compact(self.node, "--yes")

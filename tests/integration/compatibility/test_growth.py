@@ -74,7 +74,8 @@ class Region:
         route = path.split("?")[0].split("/")[1:]
         if route[0] == "state" and len(route) == 2:
             return self.search(path)
-        aggregate_id = {"subscriptions": "letter", "actions": "ada", "timers": "ada"}.get(route[0]) or route[2]
+        subscribed = "ada" if "payouts" in path else "letter"
+        aggregate_id = {"subscriptions": subscribed, "actions": "ada", "timers": "ada"}.get(route[0]) or route[2]
         return self.owner(aggregate_id).call(method, path, *arguments, **options)
 
     def gather(self, path, member="items"):

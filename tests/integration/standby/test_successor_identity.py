@@ -92,7 +92,7 @@ class Identity(Successors):
             server.run("pg_dump", "--data-only", "--disable-triggers", "-f", dump, server.url("eu"))
             tables = server.query("SELECT 'global_state.' || tablename FROM pg_tables "
                                   "WHERE schemaname = 'global_state'", "eu")
-            server.query("TRUNCATE " + ", ".join(table for table, in tables), "eu")
+            server.query("SET session_replication_role = replica; TRUNCATE " + ", ".join(one for one, in tables), "eu")
             server.load(dump, "eu")
 
         def vacuum():
