@@ -307,6 +307,11 @@ class Repair(unittest.TestCase):
         """No request names ada until she is repaired."""
         self.begin(truncated=True, **options)
         self.us.stop()
+        self.us.start()  # It checkpoints and then truncates, so that its log cannot replace the snapshot.
+        with contextlib.closing(sqlite3.connect(self.us.directory + "/data/globalstate.db", timeout=30)) as database:
+            wait_for("the peer's truncation",
+                     lambda: not database.execute("SELECT 1 FROM delta_log WHERE position <= 4").fetchall(), 60)
+        self.us.stop()
         self.eu.stop()
         pieces = b"\xc1x"  # with PostgreSQL, a start reads the states that are short and whole
         self.sql(f"UPDATE aggregate_states SET state = {self.literal(pieces)} WHERE id = 'ada'")
