@@ -449,6 +449,29 @@ static void test_empty_peers_end_the_wait_only_if_there_is_no_other(void **state
     ASSERT_READY(fixture, 0);
 }
 
+/* Peer 0 has the region's history. The others have lost their stores, and peer 1 has written since. */
+static void test_the_only_peer_with_history_is_awaited_until_it_loses_it(void **state) {
+    struct core_fixture *fixture = *state;
+    const struct gs_head other = head_at(fixture, 1, 1);
+    struct gs_head own = go_back(fixture);
+    struct gs_buffer record = {0};
+    own.seq++;
+    core_link(fixture, 0, &own, 1);
+    core_link(fixture, 1, &other, 1);
+    core_link(fixture, 2, NULL, 0);
+    test_author_batch(&fixture->authors[1], 1, 0, &record);
+    core_push(fixture, 1, &record);
+    gs_buffer_close(&record);
+    pass(fixture, 2 * TIMEOUT_MS);
+    ASSERT_WAITS(fixture, 1);
+    end_link(fixture, 0, false);
+    pass(fixture, 2 * TIMEOUT_MS);
+    ASSERT_WAITS(fixture, 1);
+    core_link(fixture, 0, NULL, 0);
+    pass(fixture, 2 * TIMEOUT_MS);
+    ASSERT_READY(fixture, 1);
+}
+
 static void test_the_wait_for_a_peer_outlasts_a_restart(void **state) {
     struct core_fixture *fixture = *state;
     const struct gs_numbered vouching = fixture->config.numbered;
@@ -497,6 +520,7 @@ int main(void) {
         RESTARTED(test_a_start_writes_the_acknowledgment_that_was_due),
         RESTARTED(test_a_new_incarnation_does_not_deny_the_write_that_is_being_stored),
         RESTARTED(test_empty_peers_end_the_wait_only_if_there_is_no_other),
+        RESTARTED(test_the_only_peer_with_history_is_awaited_until_it_loses_it),
         RESTARTED(test_the_wait_for_a_peer_outlasts_a_restart),
         cmocka_unit_test_setup_teardown(test_an_empty_store_waits_for_a_peer_and_its_events, core_setup, core_teardown),
         cmocka_unit_test_setup_teardown(test_a_node_that_has_set_its_log_aside_waits_for_a_peer, core_setup,

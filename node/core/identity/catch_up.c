@@ -215,13 +215,10 @@ static enum gs_doubt doubt_in_force(const struct gs_core *core) {
     return applies && core->origins.self != NULL ? core->start->doubt : GS_DOUBT_NONE;
 }
 
-static bool has_met_all(const struct gs_core *core) {
-    return count_regions(core, was_heard) == count_regions(core, NULL);
-}
-
 enum gs_doubt gs_catch_up_needs_peer(const struct gs_core *core) {
     const enum gs_doubt doubt = doubt_in_force(core);
-    if (doubt == GS_DOUBT_NONE || core->catch_up->has_met_history || has_met_all(core)) {
+    if (doubt == GS_DOUBT_NONE || core->catch_up->has_met_history ||
+        count_regions(core, was_heard) == count_regions(core, NULL)) {
         return GS_DOUBT_NONE;
     }
     const bool may_serve =
@@ -229,20 +226,27 @@ enum gs_doubt gs_catch_up_needs_peer(const struct gs_core *core) {
     return may_serve ? GS_DOUBT_NONE : doubt;
 }
 
-/* True if a linked peer that would end the wait has events, but none of the target that this node lacks. */
-static bool is_level_with_a_peer(const struct gs_core *core) {
+/* True if the key's node is linked, and has reported none of the target's events that this node lacks. */
+static bool is_level_with(const struct gs_core *core, const gs_public_key *key) {
     const struct gs_vector *target = &core->catch_up->target;
-    bool is_level = false;
-    for (uint32_t i = 0; !is_level && i < core->peers.count; i++) {
-        const struct gs_peer_state *peer = &core->peers.list[i];
-        is_level = peer->told.count > 0 && (has_history(core, peer) || has_met_all(core));
-        for (uint32_t j = 0; is_level && j < target->count; j++) {
-            const gs_origin *id = &target->heads[j].origin;
-            is_level =
-                lesser(target->heads[j].seq, gs_vector_seq(&peer->told, id)) <= gs_vector_seq(&core->log.stored, id);
-        }
+    const struct gs_peer_state *peer = gs_members_link(core, key);
+    bool is_level = peer != NULL && peer->heard;
+    for (uint32_t i = 0; is_level && i < target->count; i++) {
+        const gs_origin *id = &target->heads[i].origin;
+        is_level = lesser(target->heads[i].seq, gs_vector_seq(&peer->told, id)) <= gs_vector_seq(&core->log.stored, id);
     }
     return is_level;
+}
+
+/* True if this node is level with a peer that has not lost its store, or with all regions. */
+static bool may_abandon_transfer(const struct gs_core *core) {
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        const struct gs_peer_state *peer = &core->peers.list[i];
+        if (peer->told.count > 0 && has_history(core, peer) && is_level_with(core, &peer->key)) {
+            return true;
+        }
+    }
+    return count_regions(core, is_level_with) == count_regions(core, NULL);
 }
 
 /* The note makes the wait outlast a restart, at which the witness may vouch for events of the new incarnation. */
@@ -412,7 +416,7 @@ int gs_catch_up_step(struct gs_core *core) {
         awaited != GS_DOUBT_NONE) {
         return 0;
     }
-    if (missing.events > 0 && doubt_in_force(core) == GS_DOUBT_REPLACED && !is_level_with_a_peer(core)) {
+    if (missing.events > 0 && doubt_in_force(core) == GS_DOUBT_REPLACED && !may_abandon_transfer(core)) {
         return 0;
     }
     if (gs_left_behind_is_rejoining(core) && core->log.stored.count == 0) {
