@@ -26,6 +26,15 @@ bool gs_fork_must_discard(const struct gs_core *core) {
     return core->decisions->must_cut;
 }
 
+bool gs_decisions_may_empty_logs(const struct gs_core *core) {
+    for (uint32_t i = 0; i < core->decisions->count; i++) {
+        if (core->decisions->list[i].seq == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 uint32_t gs_import_untried_count(const struct gs_core *core) {
     return core->import->untried;
 }

@@ -36,6 +36,8 @@ int gs_decisions_tick(struct gs_core *core, struct gs_update *update);
 int gs_decision_read(struct gs_core *core, const gs_origin *origin, uint64_t seq, struct gs_slice record);
 /* True if an operator's decision on a fork has not been applied yet. */
 bool gs_decisions_pending(const struct gs_core *core);
+/* True if a decided fork begins at its origin's first batch. The removal of such a branch can leave a log empty. */
+bool gs_decisions_may_empty_logs(const struct gs_core *core);
 void gs_decisions_close(struct gs_core *core);
 
 /* Asks the store to remove the origin's events after `seq`, and all events that depend on them, from the log. This

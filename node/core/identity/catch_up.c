@@ -3,6 +3,7 @@
 #include "node/core/closing/confirm.h"
 #include "node/core/closing/lease.h"
 #include "node/core/exchange/update.h"
+#include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/merge.h"
 #include "node/core/identity/private.h"
@@ -84,15 +85,18 @@ static bool has_history(const struct gs_core *core, const struct gs_peer_state *
     const struct gs_core_config *config = &core->config;
     const struct gs_trust_entry *member = gs_trust_find_key(config->trust, &peer->key);
     const bool is_numbered = config->has_numbered && config->numbered.stored.seq > 0;
+    /* The key is new, or a fork's resolution may have removed its events from every log. */
+    const bool expects_none = core->mode.began_with_log || gs_decisions_may_empty_logs(core);
     const gs_incarnation *first = core->incarnation->has_first ? &core->incarnation->first
-                                  : core->mode.began_with_log  ? NULL /* the key is new */
+                                  : expects_none               ? NULL
                                   : config->last_write.seq > 0 ? &config->last_write.first
                                   : is_numbered                ? &config->numbered.incarnation
                                                                : NULL;
     if (member == NULL || !gs_stable_counts(core, member)) {
         return false;
     }
-    if (first == NULL) {
+    /* A rebooted store may have the only copy of that incarnation. */
+    if (first == NULL || core->start->doubt == GS_DOUBT_REBOOTED) {
         return peer->told.count > 0 || !core->mode.began_with_log;
     }
     const gs_origin origin = gs_origin_derive(&config->keys.public_key, first);
