@@ -249,10 +249,12 @@ static void add_grants(struct sim_plan *plan) {
 }
 
 static uint32_t offered_options(enum sim_kind kind) {
+    /* The member that forks never returns. A replaced store whose first writes no peer has would wait for it. */
+    const uint32_t await = SIM_OPTION_AWAIT & (kind == KIND_FORKS ? sim_options_pinned() : UINT32_MAX);
     if (kind == KIND_FORKS || kind == KIND_CHAINS || kind == KIND_SUSPENSIONS) {
-        return SIM_OPTIONS_PASSIVE | (kind == KIND_SUSPENSIONS ? SIM_OPTION_FENCE : 0);
+        return SIM_OPTIONS_PASSIVE | await | (kind == KIND_SUSPENSIONS ? SIM_OPTION_FENCE : 0);
     }
-    return SIM_OPTIONS_PASSIVE | SIM_OPTION_DRAINS | (kind == KIND_FOUND ? 0 : SIM_OPTION_STANDBYS) |
+    return SIM_OPTIONS_PASSIVE | await | SIM_OPTION_DRAINS | (kind == KIND_FOUND ? 0 : SIM_OPTION_STANDBYS) |
            (kind == KIND_GRANTS || kind == KIND_HOMES ? SIM_OPTION_STAGED : 0);
 }
 

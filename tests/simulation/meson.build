@@ -28,10 +28,13 @@ foreach kind, seeds : {'chains': '100', 'clocks': '300', 'forks': '250', 'found'
   test('simulation-' + kind, simulate, args: ['--' + kind, '--first', '1', '--seeds', seeds], suite: 'simulation', timeout: 1200)
 endforeach
 test('simulation-sharing', simulate, args: ['--homes', '--options', 'shipped,sharing', '--first', '1', '--seeds', '5'], suite: 'simulation', timeout: 300)
-test('simulation-await', simulate, args: ['--homes', '--options', 'shipped,await', '--first', '1', '--seeds', '10'], suite: 'simulation', timeout: 300)
 # A new key, a first event that was never stored, and an incarnation that no peer has must not prolong the wait.
 foreach kind, seed : {'chains': '5', 'forks': '1', 'snapshots': '10'}
   test('simulation-await-' + kind, simulate, args: ['--' + kind, '--options', 'shipped,await', '--first', seed, '--seeds', '1'], suite: 'simulation', timeout: 120)
+endforeach
+# A member is gone, and no peer has the node's first incarnation, because a fork's resolution removed it or none got it.
+foreach name, seed : {'emptied-log': '24', 'unsent-incarnation': '55'}
+  test('simulation-await-' + name, simulate, args: ['--forks', '--options', 'shipped,await', '--first', seed, '--seeds', '1'], suite: 'simulation', timeout: 120)
 endforeach
 test('simulation-database', simulate, args: ['--options', 'shipped,database', '--first', '1', '--seeds', '30'], suite: 'simulation', timeout: 300)
 

@@ -83,6 +83,7 @@ static uint32_t draw(const struct sim_plan *plan) {
     options |= sim_chance(&rng, plan->homes || plan->grants ? 40 : 5) ? SIM_OPTION_DRAINS : 0;
     options |= sim_chance(&rng, 30) ? SIM_OPTION_STAGED : 0;
     options |= sim_chance(&rng, 50) ? SIM_OPTION_FENCE : 0;
+    options |= sim_chance(&rng, RETAINED_PERCENT) || is_shipped ? SIM_OPTION_AWAIT : 0;
     return options;
 }
 

@@ -24,8 +24,8 @@ enum sim_option {
     SIM_OPTION_STAGED = 1 << 12,   /* one region is isolated from the start, as in a staged launch (launches.c) */
     SIM_OPTION_DATABASE = 1 << 13, /* never drawn: regions without standbys have a database server too (witness.c) */
     SIM_OPTION_FENCE = 1 << 14,    /* the nodes have GS_FENCE_AFTER (isolation_checks.h) */
-    SIM_OPTION_AWAIT = 1 << 15,    /* never drawn: the nodes have GS_AWAIT_PEER, unless a member lies */
-    SIM_OPTIONS_UNDRAWN = SIM_OPTION_SHARING | SIM_OPTION_STRICT | SIM_OPTION_DATABASE | SIM_OPTION_AWAIT,
+    SIM_OPTION_AWAIT = 1 << 15,    /* the default of GS_AWAIT_PEER, unless a member lies; drawn like the first six */
+    SIM_OPTIONS_UNDRAWN = SIM_OPTION_SHARING | SIM_OPTION_STRICT | SIM_OPTION_DATABASE,
     /* The options that suit a test with its own faults and operator. */
     SIM_OPTIONS_PASSIVE = SIM_OPTIONS_SHIPPED | SIM_OPTION_COLD | SIM_OPTION_CLOSED
 };
@@ -33,7 +33,7 @@ enum sim_option {
 enum { SIM_OPTIONS_TEXT_MAX = 96 };
 
 /* Removes `--options LIST` from a program's arguments, and pins these options for all of its runs. LIST is `none`, or
- * names that are separated by commas; `shipped` stands for the program's defaults. Returns false, after a message, if a
+ * names that are separated by commas; `shipped` stands for SIM_OPTIONS_SHIPPED. Returns false, after a message, if a
  * name is unknown. */
 bool sim_options_read(int *argc, char **argv);
 /* Returns the pinned options, or 0 if each seed draws its own. */
