@@ -453,7 +453,8 @@ static void test_empty_peers_end_the_wait_only_if_there_is_no_other(void **state
 static void test_the_only_peer_with_history_is_awaited_until_it_loses_it(void **state) {
     struct core_fixture *fixture = *state;
     const struct gs_head other = head_at(fixture, 1, 1);
-    struct gs_head own = go_back(fixture);
+    const struct gs_head outdated = go_back(fixture);
+    struct gs_head own = outdated;
     struct gs_buffer record = {0};
     own.seq++;
     core_link(fixture, 0, &own, 1);
@@ -465,6 +466,10 @@ static void test_the_only_peer_with_history_is_awaited_until_it_loses_it(void **
     pass(fixture, 2 * TIMEOUT_MS);
     ASSERT_WAITS(fixture, 1);
     end_link(fixture, 0, false);
+    pass(fixture, 2 * TIMEOUT_MS);
+    ASSERT_WAITS(fixture, 1);
+    end_link(fixture, 2, false);
+    core_link(fixture, 2, &outdated, 1); /* it has fetched these events from the node */
     pass(fixture, 2 * TIMEOUT_MS);
     ASSERT_WAITS(fixture, 1);
     core_link(fixture, 0, NULL, 0);

@@ -114,8 +114,10 @@ int gs_catch_up_note_vector(struct gs_core *core, const struct gs_peer_state *pe
     if (was_heard(core, &peer->key) || catch_up->heard_count == GS_CORE_PEERS_MAX) {
         return 0;
     }
+    const bool had_history = has_history(core, peer);
+    catch_up->had_history[catch_up->heard_count] = had_history;
     catch_up->heard[catch_up->heard_count++] = peer->key;
-    catch_up->has_met_history = catch_up->has_met_history || has_history(core, peer);
+    catch_up->has_met_history = catch_up->has_met_history || had_history;
     return core->mode.catching_up || core->mode.is_outdated ? raise_target(core, &peer->told) : 0;
 }
 
@@ -244,9 +246,10 @@ static bool is_level_with(const struct gs_core *core, const gs_public_key *key) 
 
 /* True if this node is level with a peer that has not lost its store, or with all regions. */
 static bool may_abandon_transfer(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->peers.count; i++) {
-        const struct gs_peer_state *peer = &core->peers.list[i];
-        if (peer->told.count > 0 && has_history(core, peer) && is_level_with(core, &peer->key)) {
+    const struct gs_catch_up *catch_up = core->catch_up;
+    for (uint32_t i = 0; i < catch_up->heard_count; i++) {
+        const struct gs_peer_state *peer = catch_up->had_history[i] ? gs_members_link(core, &catch_up->heard[i]) : NULL;
+        if (peer != NULL && peer->told.count > 0 && has_history(core, peer) && is_level_with(core, &peer->key)) {
             return true;
         }
     }

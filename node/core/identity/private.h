@@ -36,6 +36,7 @@ struct gs_catch_up {
     struct gs_vector target;
     struct gs_vector untrusted;             /* the origins in `target` whose keys this node does not trust */
     gs_public_key heard[GS_CORE_PEERS_MAX]; /* the peers whose version vectors were merged into `target` */
+    bool had_history[GS_CORE_PEERS_MAX];    /* for each of `heard`, before this node could send it any events */
     uint32_t heard_count;
     bool has_met_history; /* one of these peers is a member that has not visibly lost its store */
     struct gs_first_link arrivals[GS_CORE_PEERS_MAX];
