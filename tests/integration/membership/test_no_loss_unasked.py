@@ -114,7 +114,7 @@ class Statement(Case):
         assert_replicated("shop/mount", {"stock": STOCK - 2}, self.first, self.cluster[US])
 
     def test_a_connected_region_keeps_a_write_that_crosses_its_retirement(self):
-        self.begin((EU, AP), GS_CLOSE_AFTER="4000")
+        self.begin((EU, AP), GS_CLOSE_AFTER="4000", GS_ACK_INTERVAL="200")  # an acknowledgment is an event too
         time.sleep(6)  # the region is idle for longer than a closing waits
         self.network.pause(EU, AP)
         self.assertEqual(self.first.call("POST", f"/peers/{AP}/retire?stopped=true").status, 200)
