@@ -38,4 +38,4 @@ def snapshot_hides_violation(programs: Programs) -> None:
     "Regions with empty stores that are a majority, and reach no other region, begin a second cluster.",
     wrong=["one-launch: a majority has begun a second cluster"], runs_programs=True)
 def empty_majority_begins_anew(programs: Programs) -> None:
-    expect_pass(programs, 68, "shipped,staged", "--homes", "--nodes", "3")
+    expect_pass(programs, 112, "shipped,staged,await", "--homes", "--nodes", "3")
