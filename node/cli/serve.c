@@ -702,9 +702,11 @@ static int prepare_process(struct service *service, struct gs_problem *problem) 
     if (gs_output_start() != 0) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start the threads that write the log");
     }
-    return error == 0 && service->config.is_development
-               ? gs_development_prepare(&service->development, &service->config, problem)
-               : error;
+    if (error != 0 || !service->config.is_development) {
+        return error;
+    }
+    error = gs_script_probe_lua(problem); /* the other checks need the key, which the next step writes */
+    return error != 0 ? error : gs_development_prepare(&service->development, &service->config, problem);
 }
 
 static void watch_crashes(struct service *service) {

@@ -231,6 +231,8 @@ class Compose(Case):
                            "GS_START_WAIT=100"]
         self.output(eu, "globalstate", "restore", "/data/backup")
         self.start(eu)
+        wait_for("the wait for a peer", lambda: "serves no state until a peer connects" in eu.log(), PATIENCE)
+        self.start(us)
         self.assertEqual(len(self.write(eu)), 2)
 
 

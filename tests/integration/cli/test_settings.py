@@ -35,8 +35,9 @@ class Case(unittest.TestCase):
         """Returns what both a start and a check print."""
         environment = {name: value or "" for name, value in {**self.node.environment(), **settings}.items()}
         had_data = self.data.exists()
-        runs = [self.cluster.run("serve", *more, *flags, **environment) for more in (("--check",), ())]
-        for done in runs:
+        runs = []
+        for more in (("--check",), ()):
+            runs.append(done := self.cluster.run("serve", *more, *flags, **environment))
             self.assertNotEqual(done.returncode, 0, (settings, done))
             self.assertNotIn(SECRET, done.stderr)
         self.assertEqual(runs[0].stderr.count("\n"), runs[1].stderr.count("\n"), runs)

@@ -174,6 +174,7 @@ class Standby(unittest.TestCase):
 
     def test_the_lease_is_renewed_during_migration_and_recovery(self):
         a = self.region(SHORT_LEASE)
+        a.extra["GS_SQL_LAYOUT"] = "plain"  # the gate recognizes that layout's statement of the recovery
         gate = self.gated(a)
         gate.hold(lambda _, data: b"CREATE TABLE delta_log" in data)
         a.start(wait=False)
