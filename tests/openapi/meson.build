@@ -1,6 +1,6 @@
 # openapi_routes runs with the quick suites: whoever adds a route documents it. The tooling needs npm.
 test('openapi_routes', python3, args: [files('routes.py'), http_test_server, openapi_document[0]], suite: 'unit', timeout: 60)
-test('openapi_contract', python3, args: [files('test_contract.py'), http_test_server], suite: 'integration', timeout: 240)
+test('openapi_contract', python3, args: [files('test_contract.py'), http_test_server, globalstate_exe], suite: 'integration', timeout: 240)
 test('openapi_made_client', python3, args: [files('test_made_client.py'), globalstate_exe], suite: 'integration', timeout: 120)
 test('openapi_empty_segments', python3, args: [files('test_empty_segments.py'), globalstate_exe], suite: 'integration', timeout: 120)
 test('openapi_game_servers', python3, args: [files('test_game_servers.py'), globalstate_exe], suite: 'integration', timeout: 120)

@@ -1,13 +1,14 @@
 """Sends every operation of the OpenAPI document and checks every answer, refusals too, against the document.
-usage: test_contract.py SERVER"""
+usage: test_contract.py SERVER GLOBALSTATE"""
 import gzip, re, sys, unittest
 
 from support.causal_tokens import UNKNOWN_ORIGIN, token_of
+from support.cluster import Cluster
 from support.http_client import SECRET, Server, token
 from support.waits import within
 from support.contract import Contract
 
-PROGRAM = sys.argv.pop(1)
+PROGRAM, NODE = sys.argv.pop(1), sys.argv.pop(1)
 DEEP = b'{"a":' * 40 + b"1" + b"}" * 40
 APPLY = {"source": "function run(ctx, args) ctx.change(args.type, args.id, args.ops) end"}
 # Codes that this server cannot be brought to: they need a store, a load or a head that is malformed in ways of its own
@@ -72,7 +73,9 @@ class Everything(unittest.TestCase):
         for kind in ("fault", "board"):
             assert cls.server.call("PUT", "/schema/" + kind, {"public": {"maxAgeSeconds": 5}}).status == 200
         assert cls.server.call("PUT", "/state/board/ada", {"a": 1}).status == 201
-        assert cls.server.call("PUT", "/schema/sword", {"writes": "home"}).status == 200
+        # The fake's other regions never confirm homes, so a real node has the aggregates that need them.
+        cls.node = cls.enterClassContext(Cluster(NODE, ["eu-west"]))["eu-west"]
+        assert cls.node.call("PUT", "/schema/sword", {"writes": "home"}).status == 200
         cls.fork = next(item["id"] for item in items if item["reason"] == "fork")
         forks = cls.server.call("GET", "/forks").json["items"]
         cls.located = next(item["origin"] for item in forks if item["located"])
@@ -85,9 +88,9 @@ class Everything(unittest.TestCase):
     def new_id(self):
         return f"c-{next(self.ids)}"
 
-    def call(self, method, target, *args, **options):
+    def call(self, method, target, *args, real=False, **options):
         """A call whose answer the document allows."""
-        answer = self.server.call(method, target, *args, **options)
+        answer = (self.node if real else self.server).call(method, target, *args, **options)
         self.contract.check(method, target, answer)
         return answer
 
@@ -102,9 +105,10 @@ class Everything(unittest.TestCase):
         return re.sub(r"\{(\w+)\}", lambda m: values.get(m[1], "x"), operation.path) + query
 
     def set_timer(self):
-        self.call("PUT", "/state/sword/ada", {"n": 1})
-        self.call("PUT", "/actions/x", {"source": "function run(c) c.schedule('sword', 'ada', 'x', 'none', {}, 1) end"})
-        self.assertIn("eventId", self.call("POST", "/actions/x", {}).json)
+        source = "function run(c) c.schedule('sword', 'ada', 'x', 'none', {}, c.now + 3600000) end"
+        self.call("PUT", "/state/sword/ada", {"n": 1}, real=True)
+        self.call("PUT", "/actions/x", {"source": source}, real=True)
+        self.assertIn("eventId", self.call("POST", "/actions/x", {}, real=True).json)
 
     def lease(self):
         """Of an event that a worker has taken."""
@@ -131,7 +135,8 @@ class Everything(unittest.TestCase):
                     if operation.id in ("listTimers", "deleteTimer"):
                         self.set_timer()
                     query = "?stopped=true" if operation.id == "retirePeer" else ""
-                    answer = self.call(operation.method.upper(), self.path(operation) + query, body)
+                    answer = self.call(operation.method.upper(), self.path(operation) + query, body,
+                                       real=operation.path.endswith("/home") or operation.path.startswith("/timers"))
                     if operation.id == "confirmDisk":  # it succeeds only after a reboot: test_confirm_disk.py
                         self.assertEqual(answer.status, 404, answer)
                     elif operation.id == "drainRegion":  # it succeeds only with linked regions: test_drain.py
@@ -232,13 +237,13 @@ class Everything(unittest.TestCase):
             self.assertEqual(self.call("POST", f"/state/fault/{id}/home", {"region": "eu-west"}).status, 503)
             self.assertEqual(self.call("DELETE", f"/timers/fault/{id}/x").status, 503)
         for body in ({}, {"region": ""}, {"region": "no region"}, {"region": "nowhere"}, {"region": 1}):
-            self.assertEqual(self.call("POST", "/state/sword/ada/home", body).status, 400)
-        stale = self.call("POST", "/state/sword/ada/home", {"region": "eu-west"}, {"If-Match": '"x"'})
+            self.assertEqual(self.call("POST", "/state/sword/ada/home", body, real=True).status, 400)
+        stale = self.call("POST", "/state/sword/ada/home", {"region": "eu-west"}, {"If-Match": '"x"'}, real=True)
         self.assertEqual(stale.status, 412)
         self.assertEqual(self.server.call("PUT", "/schema/fault", {"public": {"maxAgeSeconds": 5}}).status, 200)
 
     def test_3_actions(self):
-        self.assertEqual(self.call("DELETE", "/timers/sword/ada/missing").status, 404)
+        self.assertEqual(self.call("DELETE", "/timers/sword/ada/missing", real=True).status, 404)
         for method in ("GET", "HEAD", "POST", "DELETE"):
             self.assertEqual(self.call(method, "/actions/missing").status, 404)
         self.assertEqual(self.call("PUT", "/actions/apply", {"source": " " * 600000}).status, 422)

@@ -301,8 +301,9 @@ void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
         command->request.home.move_to.length = 0;
     }
     const uint32_t regions = gateway->trust.count;
-    if (command->kind == GS_COMMAND_WRITE && command->request.write.count == 1 &&
-        (command->request.write.call != NULL || ignores_other_regions(&command->request.write.writes[0]))) {
+    if (command->kind == GS_COMMAND_CONTRADICTIONS || /* the other regions would also prevent a schema with homes */
+        (command->kind == GS_COMMAND_WRITE && command->request.write.count == 1 &&
+         (command->request.write.call != NULL || ignores_other_regions(&command->request.write.writes[0])))) {
         gateway->trust.count = 1;
     }
     if (error == GS_ENOTSTORED && command->kind == GS_COMMAND_WRITE && gs_write_allocate_results(command) != 0) {
@@ -318,6 +319,7 @@ void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
     } else if (run(gateway, (struct gs_core_event){.type = GS_CORE_COMMAND, .command = command}) != 0) {
         abort();
     }
+    GS_ASSERT(!command->wait.is_queued); /* no other region would ever end the wait */
     gateway->trust.count = regions;
     pthread_mutex_unlock(&gateway->lock);
 }

@@ -38,6 +38,7 @@
     responses:
       "204":
         description: The timer is removed and will not fire.
+        headers: {Home: {$ref: "#/components/headers/Home"}}
     x-problems: [not_found, home_unreachable, region_retired, draining, starting, store_outcome_unknown]
 
 Timer:

@@ -77,6 +77,7 @@ class Assembler:
             "headers": {"X-Request-Id": ref("headers", "RequestId"), "Shard": ref("headers", "Shard"),
                         "Idempotency-Region": ref("headers", "IdempotencyRegion"),
                         **({"Causal-Token": ref("headers", "CausalToken"), **TIMING} if causal else {}),
+                        **({"Home": ref("headers", "Home")} if causal else {}),
                         **(RATE if rated else {}),
                         **{name: ref("headers", header) for name, header in HEADERS.get(status, {}).items()}},
             # One type for all refusals: what an `allOf` would add here, generators of clients leave out or trip over.

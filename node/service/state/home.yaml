@@ -46,6 +46,7 @@
     responses:
       "200":
         description: Ownership was transferred.
+        headers: {Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/Home"}}}
     x-problems: [not_found, precondition_failed, home_unreachable, region_retired, draining, starting, store_outcome_unknown]
 
