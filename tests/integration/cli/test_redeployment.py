@@ -186,7 +186,7 @@ class Values(unittest.TestCase):
     def test_an_error_names_the_variable_and_hides_the_key(self) -> None:
         mistakes: dict[str, dict[str, Optional[str]]] = {
             "GS_KEY does not contain a key": {"GS_KEY": self.key[:-2]},
-            "GS_KEY does not contain": {"GS_KEY": "\n"},
+            "GS_KEY_FILE: is required": {"GS_KEY": "\n"},
             "GS_KEY: cannot be combined with GS_KEY_FILE": {"GS_KEY_FILE": self.node.key_file},
             "GS_TRUST: cannot be combined with GS_TRUST_FILE": {"GS_TRUST_FILE": self.cluster.trust_file},
             "only GS_KEY takes a key": {"GS_KEY": None, "GS_KEY_FILE": self.key},

@@ -107,6 +107,7 @@ class Service(unittest.TestCase):
 
         self.node.start()
         self.assertEqual(lines("two_keys", ""), [])
+        self.node.call("PUT", "/state/player/ada", {"n": 1})  # an empty store would wait for the new region
         with open(self.cluster.trust_file, "a", encoding="utf-8") as trust:
             for name in ("one", "another"):
                 made = self.cluster.run("keygen", "--region", "us-east", "--out",

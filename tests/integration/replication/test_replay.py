@@ -99,7 +99,7 @@ class Replay(unittest.TestCase):
 
     def test_regions_that_do_not_converge_are_reported(self):
         """Two nodes that do not know each other: replay must say so, and end with an error."""
-        with Cluster(PROGRAM, regions=("eu-west", "us-east"), GS_SEEDS="") as cluster:
+        with Cluster(PROGRAM, regions=("eu-west", "us-east"), GS_SEEDS="", GS_AWAIT_PEER="off") as cluster:
             done = self.replay(cluster, "--batch", "100", "--limit", "300", "--settle", "2")
             self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
             self.assertIn("NOT CONVERGED", done.stdout)
