@@ -406,6 +406,31 @@ static void test_repairs_and_short_retention_do_not_wait_longer(void **state) {
     assert_int_equal(intervals_until_stored(fixture), 1);
 }
 
+/* The verifier of a start can take the state that a checkpoint has just replaced for damage. */
+static void test_an_erasure_is_reported_soon_after_a_repair(void **state) {
+    struct core_fixture *fixture = *state;
+    int answered = 0;
+    struct gs_command *command = core_write_new(1, &answered);
+    struct gs_write *write = core_write_set(command, 0, "a0", "[]");
+    const struct gs_write_change change = {.aggregate_type = write->changes[0].aggregate_type,
+                                           .aggregate_id = write->changes[0].aggregate_id,
+                                           .kind = GS_WRITE_ERASE};
+    write->changes = &change;
+    write->internal = true;
+    core_ask(fixture, command);
+    struct gs_keep *keep = fixture->update.keep; /* the erasure's own, which is still being written */
+    fixture->update.keep = NULL;
+    core_settle(fixture);
+    assert_int_equal(command->error, 0);
+    fixture->update.keep = keep;
+    gs_keep_touch_repaired(fixture->core, gs_cell_find(fixture->core, change.aggregate_type, change.aggregate_id));
+    core_keep(fixture);
+    assert_int_equal(fixture->update.erased_kept_count, 0);
+    assert_true(kept(fixture) > 0);
+    assert_int_equal(fixture->update.erased_kept_count, 1);
+    gs_command_free(command);
+}
+
 static void test_standbys_keep_the_bound_on_replayed_changes(void **state) {
     struct core_fixture *fixture = *state;
     play(fixture, ACTIVE, ROUNDS, INCREMENT);
@@ -444,6 +469,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_only_repeated_small_changes_wait_longer, open_with_many, close_fixture),
         cmocka_unit_test_setup_teardown(test_repairs_and_short_retention_do_not_wait_longer, open_with_many,
                                         close_fixture),
+        cmocka_unit_test_setup_teardown(test_an_erasure_is_reported_soon_after_a_repair, open_with_many, close_fixture),
         cmocka_unit_test_setup_teardown(test_standbys_keep_the_bound_on_replayed_changes, open_with_many,
                                         close_fixture),
     };
