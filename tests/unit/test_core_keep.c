@@ -1,6 +1,7 @@
 /* What makes a start short: states are kept, the more at once the more it would have to replay, and what can be done
  * while the node serves is done then. */
 #include "gossip/snapshot.h"
+#include "node/core/cold/scan.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/storage.h"
 #include "node/model/retention.h"
@@ -423,7 +424,7 @@ static void test_an_erasure_is_reported_soon_after_a_repair(void **state) {
     core_settle(fixture);
     assert_int_equal(command->error, 0);
     fixture->update.keep = keep;
-    gs_keep_touch_repaired(fixture->core, gs_cell_find(fixture->core, change.aggregate_type, change.aggregate_id));
+    assert_true(gs_scan_repair(fixture->core, change.aggregate_type, change.aggregate_id));
     core_keep(fixture);
     assert_int_equal(fixture->update.erased_kept_count, 0);
     assert_true(kept(fixture) > 0);

@@ -5,6 +5,7 @@
 #include "node/core/log/keeping.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/erasure.h"
 
 enum { FROM_REDIS = 2, BUCKETS_PER_STATE = 16 };
 
@@ -53,11 +54,12 @@ bool gs_scan_list(struct gs_core *core, uint32_t count, gs_scan_fn visit, void *
 
 bool gs_scan_repair(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     struct gs_cell *cell = gs_cell_find(core, type, id);
-    const int error = cell != NULL ? gs_cold_fetch(core, cell) : GS_ENOTFOUND;
+    int error = cell != NULL ? gs_cold_fetch(core, cell) : GS_ENOTFOUND;
     if (error == 0) {
         gs_keep_touch_repaired(core, cell);
         core->cold->scan.rebuilt = cell;
         core->cold->scan.keeps = core->cold->keeps;
+        error = cell->erased ? gs_erasure_follow(core, cell) : 0; /* its erasure now waits for the next checkpoint */
     }
     const struct gs_lost *lost = &core->cold->lost;
     const bool may_heal = lost->cell != NULL && lost->stage < GS_LOST_CONFIRMED && core->config.heals_log &&

@@ -114,7 +114,7 @@ int gs_erasure_restore(struct gs_core *core, struct gs_cell *cell, const gs_hash
 }
 
 int gs_erasure_kept(struct gs_core *core, struct gs_cell *cell) {
-    return cell->behind ? request_checkpoint(core, cell) : push(&core->erasures->kept, cell);
+    return cell->behind ? 0 : push(&core->erasures->kept, cell);
 }
 
 static int report(struct gs_slice **names, uint32_t *count, uint32_t *capacity, struct gs_slice name) {

@@ -55,8 +55,8 @@ int gs_erasure_follow_record(struct gs_core *core, struct gs_cell *cell);
 /* Call at startup for a checkpointed aggregate that no longer exists and is not loaded. Marks it as erased if `leaf`,
  * its hash in the digest, is the hash of the erased state. */
 int gs_erasure_restore(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf);
-/* Call when a checkpoint with this erased aggregate is on disk. Queues a report of that for the runtime, or another
- * checkpoint if the aggregate has been changed or repaired since. */
+/* Call when a checkpoint with this erased aggregate is on disk. Queues a report of that for the runtime, unless the
+ * aggregate has changed since. */
 int gs_erasure_kept(struct gs_core *core, struct gs_cell *cell);
 /* Removes the conflict ledger's data and the volatile states of newly erased aggregates, and reports their names in
  * `update`. Runs at the end of each step of the core. */
