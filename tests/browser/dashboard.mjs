@@ -62,13 +62,10 @@ async function home(page) {
 
 /** While ap-south is away nobody else writes to what is at home there, and no other type gets homes. */
 async function homeAway() {
-  await request("PUT", "/schema/shield", { writes: "home" });
+  await assert.rejects(request("PUT", "/schema/shield", { writes: "home" }), /503 home_unreachable/);
   for (const [width, colorScheme] of [[1280, "light"], [390, "dark"]]) {
     const page = await visit(`${node}/#token=${token}`, { viewport: { width, height: 844 }, colorScheme, bypassCSP: true });
     await page.addScriptTag({ content: axe });
-    await go(page, "/state/shield/aegis");
-    await see(page, "ap-south has not confirmed the change. Start it or restore its network connection. If it is permanently lost, retire it");
-    await look(page, "home-missing", width, colorScheme);
     await go(page, "/state/sword/excalibur");
     await see(page, /^ap-south is unavailable/);
     await page.getByRole("slider", { name: "Version" }).focus();

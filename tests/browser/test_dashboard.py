@@ -113,7 +113,6 @@ def main():
             node.call("GET", "/state/sword/excalibur/home").json.get("agreed") for node in cluster))
         for owner in ("the lake", "Arthur"):
             write(cluster["us-east"], "sword/excalibur", {"op": "set", "path": "/owner", "value": owner})
-        write(cluster["eu-west"], "shield/aegis", {"op": "set", "path": "/owner", "value": MARKUP})
         scenes.exploit(cluster["eu-west"])
         scenes.price_rise(cluster["eu-west"])
         scenes.board(alone["alone"], 50000)
