@@ -157,6 +157,7 @@ core_lib = static_library(
     'origins/stable.c',
     'origins/witness.c',
     'peers/accessors.c',
+    'peers/acting.c',
     'peers/admission.c',
     'peers/clocks.c',
     'peers/clocks_tick.c',
