@@ -59,7 +59,7 @@ def add_gold(amount: int) -> Json:
 
 def set_up(router: Router, shards: int, lease_seconds: int) -> None:
     subscription = {"types": ["wallet"], "eventTypes": ["transfer.sent", "transfer.declined"], "from": "start",
-                    "retries": 100, "ackSeconds": lease_seconds, "storedIn": 2}
+                    "retries": 100, "ackSeconds": lease_seconds}
     for shard in range(shards):
         router.call("PUT", f"/schema/wallet?shard={shard}", SCHEMA)
         while not router.call("GET", f"/schema/wallet?shard={shard}")[1]["homes"]["agreed"]:

@@ -46,6 +46,7 @@
 #include "node/core/storage.h"
 #include "node/core/timers/timers.h"
 #include "node/core/volatile/volatile.h"
+#include "node/core/waits/copies.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -175,7 +176,8 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
         }
         return 0;
     case GS_CORE_LEAVE:
-        return gs_absent_save(core, update) != 0 ? GS_ENOMEM : gs_members_leave(core, update);
+        return gs_absent_save(core, update) != 0 || gs_copies_save(core, update) != 0 ? GS_ENOMEM
+                                                                                      : gs_members_leave(core, update);
     case GS_CORE_TRUNCATED:
         return gs_truncate_done(core, event->truncated.error, event->truncated.result);
     case GS_CORE_LOADED:

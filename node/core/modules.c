@@ -127,7 +127,7 @@ static const struct module modules[] = {
     {.tick = gs_ack_tick, .deadline = gs_ack_deadline},
     {.deadline = gs_waits_deadline},
     {.deadline = gs_confirmations_deadline, .close = gs_confirmations_close},
-    {.close = gs_copies_close},
+    {.tick = gs_copies_tick, .close = gs_copies_close},
     {.close = gs_calls_close},
     {.deadline = gs_sharing_deadline, .close = gs_groups_close},
     {.deadline = gs_keep_deadline, .close = gs_keep_close},

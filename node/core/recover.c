@@ -30,6 +30,7 @@
 #include "node/core/state/expiry.h"
 #include "node/core/state/expiry_tombstones.h"
 #include "node/core/storage.h"
+#include "node/core/waits/copies.h"
 #include "node/model/event_types.h"
 
 #include "gossip/run.h"
@@ -231,6 +232,9 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
     }
     if (strcmp(name, GS_NOTE_ABSENT) == 0) {
         gs_absent_recover(core, bytes);
+    }
+    if (strcmp(name, GS_NOTE_COPIED) == 0) {
+        gs_copies_recover(core, bytes);
     }
     if (strcmp(name, GS_NOTE_RESTORED) == 0) {
         gs_catch_up_note_restored(core);

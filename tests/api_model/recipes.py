@@ -270,8 +270,7 @@ class Recipes(Draws):
 
     def make_worker(self) -> Steps:
         if self.session.queue is None or self.rng.random() < 0.2:
-            waits = self.count % 3 == 0
-            yield self.step("subscribe", **({"storedIn": 2} if waits else {}))
+            yield self.step("subscribe", **({"storedIn": 1} if self.count % 3 == 0 else {}))
         if self.rng.random() < 0.15:
             yield self.step("park", on=self.key)
             yield {"do": "take", "limit": 100, "outcome": "done"}

@@ -25,7 +25,7 @@ class Queue:
 
     def open_in(self, region: str) -> None:
         body = {"types": [self.session.name(kind) for kind in DURABLE_TYPES], **SETTINGS}
-        body.update({"storedIn": self.stored_in} if self.stored_in > 1 else {})
+        body.update({"storedIn": self.stored_in} if self.stored_in != 2 else {})
         expect_status("subscription", self.session.regions.call(region, "PUT", self.path, body), 200, 201)
         self.regions.add(region)
         self.region = region
@@ -109,7 +109,7 @@ def subscribe(session: Session, step: Step) -> None:
         raise Skip("the regions are separated, or the service cannot move there")
     if session.queue and step["in"] in session.queue.regions:
         raise Skip("the service has been there")
-    session.queue = session.queue or Queue(session, step["in"], step.get("storedIn", 1))
+    session.queue = session.queue or Queue(session, step["in"], step.get("storedIn", 2))
     session.queue.open_in(step["in"])
 
 

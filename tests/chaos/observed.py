@@ -162,7 +162,7 @@ def main() -> int:
     parser.add_argument("program", metavar="GLOBALSTATE")
     parser.add_argument("--seconds", type=float, default=25, help="begin further faults for so long (default: 25)")
     parser.add_argument("--without-stored-in", action="store_true",
-                        help="subscribe without storedIn, so that the workers pay for lost writes")
+                        help="subscribe with storedIn 1, so that the workers pay for lost writes")
     options = parser.parse_args()
     (ROOT / "var/chaos").mkdir(parents=True, exist_ok=True)
     logs = Path(tempfile.mkdtemp(prefix=f"observed-{SEED}-", dir=ROOT / "var/chaos"))

@@ -154,7 +154,7 @@ def final_states_readable(facts: Facts) -> Verdict:
 def copies_equal(facts: Facts) -> Verdict:
     """The operations that the feed, a worker and SQL publish add up to the region's states.
 
-    The worker `lots` has no storedIn, so it also receives what a suspension of its region undoes (docs/anomalies.md):
+    The worker `lots` has storedIn 1, so it also receives what a suspension of its region undoes (docs/anomalies.md):
     first attempts, and announcements that the return moves behind a renewal."""
     verdict = Verdict()
     retried = {call.arguments["aggregate"] for call in facts.writes.values() if len(call.result["attempts"]) > 1}

@@ -17,9 +17,9 @@ from support.postgres import Postgres
 
 PAUSE_SECONDS = 0.7
 SUBSCRIPTIONS: dict[str, Json] = {
-    "all": {"types": PAYING + EXPIRING, "storedIn": 2},
-    "own": {"types": PAYING, "storedIn": 2, "regions": "own"},
-    "lots": {"types": EXPIRING},
+    "all": {"types": PAYING + EXPIRING},
+    "own": {"types": PAYING, "regions": "own"},
+    "lots": {"types": EXPIRING, "storedIn": 1},
     "expiries": {"types": EXPIRING, "eventTypes": ["gs.expired"]},
 }
 NO_LAG = {"events": 0, "seconds": 0}
@@ -38,7 +38,7 @@ class Observers:
         self.not_final: dict[str, int] = {}  # the version of each expiry whose state was not final yet
         self.threads = [threading.Thread(target=self.follow_feed, daemon=True)]
         for name, settings in SUBSCRIPTIONS.items():
-            settings = {key: value for key, value in settings.items() if uses_stored_in or key != "storedIn"}
+            settings = settings if uses_stored_in else {**settings, "storedIn": 1}
             succeed(node.call("PUT", self.path(name), {**settings, "from": "start", "ackSeconds": 9, "retries": 99}))
             self.threads.append(threading.Thread(target=self.work, args=(name,), daemon=True))
         for thread in self.threads:

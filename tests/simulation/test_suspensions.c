@@ -786,6 +786,19 @@ static void test_congested_links_stop_nobody(void **state) {
     finish(world);
 }
 
+static void test_a_stalled_link_does_not_delay_the_next_stop(void **state) {
+    struct sim_world *world = *state;
+    endow(world);
+    sim_link_between(world, VICTIM, HEIR)->slow_ms = FENCE_MS - 600;
+    sim_suspensions_pass(world, 600);
+    sim_link_between(world, VICTIM, HEIR)->slow_ms = 0;
+    sim_suspensions_pass(world, FENCE_MS - 600);
+    sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
+    sim_suspensions_pass(world, FENCE_MS + 500);
+    assert_int_equal(request(world, VICTIM, SIM_PLAY_LEVEL_UP)->error, GS_EDRAINING);
+    finish(world);
+}
+
 /* The request precedes the messages that have waited in the sockets. */
 static void test_a_stall_of_the_region_itself_is_no_cut(void **state) {
     struct sim_world *world = *state;
@@ -859,6 +872,7 @@ int main(void) {
         AS_IN_PRODUCTION(test_one_failed_link_or_takeover_stops_nobody),
         AS_IN_PRODUCTION(test_peers_without_stores_stop_nobody_but_absent_ones_do),
         AS_IN_PRODUCTION(test_congested_links_stop_nobody),
+        AS_IN_PRODUCTION(test_a_stalled_link_does_not_delay_the_next_stop),
         AS_IN_PRODUCTION(test_a_stall_of_the_region_itself_is_no_cut),
         cmocka_unit_test(test_a_region_that_nobody_can_suspend_does_not_stop),
     };

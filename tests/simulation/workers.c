@@ -1,6 +1,7 @@
 #include "tests/simulation/workers.h"
 
 #include "node/core/origins/registry.h"
+#include "node/core/peers/acting.h"
 #include "node/core/replica.h"
 #include "node/core/waits/copies.h"
 #include "tests/simulation/losses.h"
@@ -23,6 +24,15 @@ static uint32_t count_holders(const struct sim_world *world, const struct gs_hea
     return count;
 }
 
+/* False if each other region is retired or has been suspended. The retired region is the last one. */
+static bool needs_second_region(const struct sim_world *world, uint32_t node) {
+    bool needs = false;
+    for (uint32_t i = 0; i < world->plan.nodes - (world->retired ? 1 : 0); i++) {
+        needs = needs || (i != node && !sim_was_suspended(world, i));
+    }
+    return needs || gs_acting_count_others(world->nodes[node].core) > 0;
+}
+
 static void fail(struct sim_world *world, uint32_t node, const struct gs_head *event, const char *wrong) {
     sim_fail(world, "paid-once: the worker of node %u %s the event %02x%02x:%llu", node, wrong, event->origin.bytes[0],
              event->origin.bytes[1], (unsigned long long)event->seq);
@@ -43,7 +53,7 @@ static void take(struct sim_world *world, uint32_t node) {
         if (last->seq <= gs_vector_seq(delivered, &last->origin)) {
             continue;
         }
-        if (count_holders(world, last) < STORED_IN) {
+        if (count_holders(world, last) < STORED_IN && needs_second_region(world, node)) {
             fail(world, node, last, "receives, before a second region has stored it,");
         }
         if (gs_vector_set(delivered, last) != 0) {

@@ -22,15 +22,20 @@ bool gs_isolation_holds(const struct gs_core *core) {
 }
 
 /* The voters may not trust a new key yet, so they could suspend this region while it reaches only that key. */
-void gs_isolation_note_pong(struct gs_core *core, const struct gs_peer_state *peer) {
+void gs_isolation_note_pong(struct gs_core *core, struct gs_peer_state *peer) {
+    enum { RECENT = sizeof peer->round_trips_ms / sizeof peer->round_trips_ms[0] };
+    peer->round_trips_ms[peer->pong_count++ % RECENT] = peer->round_trip_ms;
     struct gs_isolation *isolation = &core->closings->isolation;
     const struct gs_trust_entry *trusted =
         isolation->is_watching ? gs_trust_find_key(core->config.trust, &peer->key) : NULL;
     if (trusted == NULL || !gs_stable_counts(core, trusted) || !gs_joining_has_written(core, &peer->key)) {
         return;
     }
-    const uint64_t period_ms = core->config.fence_after_ms;
-    const uint64_t wait_ms = period_ms + (peer->round_trip_ms < period_ms ? peer->round_trip_ms : period_ms);
+    uint64_t extension_ms = core->config.fence_after_ms;
+    for (uint32_t i = 0; i < RECENT && i < peer->pong_count; i++) {
+        extension_ms = peer->round_trips_ms[i] < extension_ms ? peer->round_trips_ms[i] : extension_ms;
+    }
+    const uint64_t wait_ms = core->config.fence_after_ms + extension_ms;
     if (wait_ms > left_ms(core)) {
         isolation->left_ms = wait_ms;
         isolation->counted_mono_ms = core->mono_ms;

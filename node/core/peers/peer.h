@@ -48,11 +48,12 @@ struct gs_peer_state {
     uint64_t acked_mono_ms; /* when the last response to a ping arrived; initially, when the link came up */
     uint64_t vector_group;  /* the newest stored commit when this node last sent the peer its version vector */
     uint64_t round_trip_ms;
-    uint64_t checked_mono_ms;    /* when the last ping left, including those for waiting requests */
-    uint64_t unanswered_mono_ms; /* when the oldest ping without a response left; 0: there is none */
-    bool is_ping_due;            /* a request was sent after the last ping */
-    uint64_t packets_mono_ms;    /* when the current interval of the rate limit on packets began */
-    uint64_t packets;            /* what the link has delivered since, as GS_RELAY_RATE_MAX counts it */
+    uint64_t round_trips_ms[8], pong_count; /* a ring of the recent ones (closing/isolation.h) */
+    uint64_t checked_mono_ms;               /* when the last ping left, including those for waiting requests */
+    uint64_t unanswered_mono_ms;            /* when the oldest ping without a response left; 0: there is none */
+    bool is_ping_due;                       /* a request was sent after the last ping */
+    uint64_t packets_mono_ms;               /* when the current interval of the rate limit on packets began */
+    uint64_t packets;                       /* what the link has delivered since, as GS_RELAY_RATE_MAX counts it */
     struct {
         uint64_t members; /* a bit for each member, chosen by its key */
         uint64_t until_mono_ms;

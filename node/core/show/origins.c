@@ -164,7 +164,11 @@ int gs_origins_command(struct gs_core *core, struct gs_command *command, struct 
     command->result.origins = (struct gs_origins_result){.names = names, .count = count, .shard = core->config.shard};
     command->error = report.error != 0 ? report.error : add_stability(core, names, count);
     command->result.origins.final_ms = final_ms(core);
-    if (command->request.origins.stored_in > 0 && command->error == 0) {
+    if (command->request.origins.stored_in > 0) {
+        gs_copies_name_regions(core, &command->result.origins);
+    }
+    if (command->request.origins.stored_in > 1 && command->error == 0) {
+        gs_copies_watch(core);
         command->error = add_copies(core, command);
         command->error = command->error != 0 ? command->error : gs_elsewhere_ask(core, update);
     }

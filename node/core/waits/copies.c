@@ -1,13 +1,19 @@
 #include "node/core/waits/copies.h"
 
 #include "node/core/closing/suspension.h"
+#include "node/core/exchange/update.h"
+#include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
+#include "node/core/peers/acting.h"
 #include "node/core/peers/peer.h"
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/waits/private.h"
 
 #include <stdlib.h>
+#include <string.h>
+
+enum { SAVE_EVERY_MS = 1000 };
 
 static uint64_t least(uint64_t a, uint64_t b) {
     return a < b ? a : b;
@@ -35,7 +41,7 @@ static int list_stored(const struct gs_core *core, const gs_public_key *key, str
 
 /* Returns the last event of the head's origin that at least `needed` of the vectors have. */
 static uint64_t find_last(const struct gs_vector *others, uint32_t count, uint32_t needed, const struct gs_head *head) {
-    uint64_t last = needed == 0 ? head->seq : 0;
+    uint64_t last = 0;
     for (uint32_t i = 0; i < count; i++) {
         const uint64_t seq = gs_vector_seq(&others[i], &head->origin);
         uint32_t holders = 0;
@@ -49,11 +55,13 @@ static uint64_t find_last(const struct gs_vector *others, uint32_t count, uint32
 
 int gs_copies_vector(const struct gs_core *core, uint32_t regions, struct gs_vector *ret_vector) {
     GS_ASSERT(regions > 0 && ret_vector->count == 0);
-    const uint32_t members = gs_elsewhere_regions(core);
-    const uint32_t needed = (regions < members ? regions : members) - 1;
-    struct gs_vector *others = calloc(members, sizeof *others);
+    const uint32_t needed = (uint32_t)least(regions - 1, gs_acting_count_others(core));
+    if (needed == 0) {
+        return gs_vector_copy(ret_vector, &core->log.stored);
+    }
+    struct gs_vector *others = calloc(core->config.trust->count, sizeof *others);
     uint32_t count = 0;
-    int error = others == NULL ? GS_ENOMEM : 0;
+    int error = 0;
     for (uint32_t i = 0; error == 0 && i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         if (counts(core, trusted)) {
@@ -73,7 +81,25 @@ int gs_copies_vector(const struct gs_core *core, uint32_t regions, struct gs_vec
     return error;
 }
 
-/* When out of memory, the events only wait for another confirmation. */
+void gs_copies_name_regions(const struct gs_core *core, struct gs_origins_result *result) {
+    const struct gs_origin_state *oldest = NULL;
+    uint64_t heard_ms = UINT64_MAX;
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        const struct gs_origin_state *origin = counts(core, trusted) ? gs_acting_origin(core, &trusted->key) : NULL;
+        const struct gs_peer_state *peer = gs_relay_peer(core, &trusted->key);
+        if (gs_acting_counts(core, trusted) && (peer == NULL || peer->heard_mono_ms < heard_ms)) {
+            heard_ms = peer == NULL ? 0 : peer->heard_mono_ms;
+            memcpy(result->awaited, trusted->region, sizeof result->awaited);
+        }
+        if (origin != NULL &&
+            (oldest == NULL || memcmp(origin->incarnation.bytes, oldest->incarnation.bytes, GS_INCARNATION_SIZE) < 0)) {
+            oldest = origin;
+            memcpy(result->source, trusted->region, sizeof result->source);
+        }
+    }
+}
+
 void gs_copies_keep(struct gs_core *core, const struct gs_peer_state *peer) {
     if (counts(core, gs_trust_find_key(core->config.trust, &peer->key))) {
         for (uint32_t i = 0; i < core->log.stored.count; i++) {
@@ -82,6 +108,49 @@ void gs_copies_keep(struct gs_core *core, const struct gs_peer_state *peer) {
             const uint64_t stored = gs_origin_equal(&peer->stored.origin, &head->origin) ? peer->stored.seq : 0;
             (void)raise_head(&core->waits->copied, &head->origin, least(head->seq, told > stored ? told : stored));
         }
+    }
+}
+
+void gs_copies_watch(struct gs_core *core) {
+    core->waits->saves_copied = true;
+}
+
+/* The note is a sequence of origins, each followed by its number. Only this region's own events cause a save, because
+ * the log shows that the author of any other event has it. */
+int gs_copies_save(struct gs_core *core, struct gs_update *update) {
+    struct gs_waits *waits = core->waits;
+    if (!waits->saves_copied || core->mode.halted) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < gs_relay_peer_count(core); i++) {
+        gs_copies_keep(core, gs_relay_peer_at(core, i));
+    }
+    const uint64_t seq = gs_vector_seq(&waits->copied, &core->origins.self->origin);
+    if (seq == waits->saved_seq) {
+        return 0;
+    }
+    struct gs_buffer note = {0};
+    for (uint32_t i = 0; i < waits->copied.count; i++) {
+        gs_write_bin(&note, waits->copied.heads[i].origin.bytes, GS_ORIGIN_SIZE);
+        gs_write_uint(&note, waits->copied.heads[i].seq);
+    }
+    waits->saved_seq = seq;
+    waits->saved_mono_ms = core->mono_ms;
+    return gs_update_note(update, GS_NOTE_COPIED, &note);
+}
+
+int gs_copies_tick(struct gs_core *core, struct gs_update *update) {
+    return core->mono_ms - core->waits->saved_mono_ms < SAVE_EVERY_MS ? 0 : gs_copies_save(core, update);
+}
+
+void gs_copies_recover(struct gs_core *core, struct gs_slice bytes) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, bytes.bytes, bytes.length);
+    while (reader.error == 0) {
+        gs_origin origin;
+        gs_read_bin_exact(&reader, origin.bytes, GS_ORIGIN_SIZE);
+        const uint64_t seq = gs_read_uint(&reader);
+        (void)raise_head(&core->waits->copied, &origin, reader.error == 0 ? seq : 0);
     }
 }
 

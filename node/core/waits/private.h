@@ -16,14 +16,16 @@ struct gs_waits {
         struct gs_order by_time, by_need;
         size_t bytes;
         uint64_t last_number;
-        bool news;            /* a confirmation has arrived */
-    } stored;                 /* the indexes of GS_LINE_STORED (confirmations.h) */
-    struct gs_vector copied;  /* owned; what peers had confirmed on links that have closed since (copies.h) */
-    uint32_t unanswered;      /* the shell's commands that the core has taken and not returned */
-    bool news;                /* something has changed that may unblock a command */
-    bool shut;                /* no more commands may wait */
-    uint64_t started_mono_ms; /* the time of the core's first step */
-    uint64_t scan_mono_ms;    /* when the next client's deadline is due (deadlines.h), or 0 */
+        bool news;           /* a confirmation has arrived */
+    } stored;                /* the indexes of GS_LINE_STORED (confirmations.h) */
+    struct gs_vector copied; /* owned; what peers have confirmed, also on links that have closed since (copies.h) */
+    bool saves_copied;
+    uint64_t saved_seq, saved_mono_ms; /* this region's last event in the saved `copied`, and when that was saved */
+    uint32_t unanswered;               /* the shell's commands that the core has taken and not returned */
+    bool news;                         /* something has changed that may unblock a command */
+    bool shut;                         /* no more commands may wait */
+    uint64_t started_mono_ms;          /* the time of the core's first step */
+    uint64_t scan_mono_ms;             /* when the next client's deadline is due (deadlines.h), or 0 */
 };
 
 static inline uint64_t gs_waits_due(const struct gs_waits *waits, enum gs_line line) {

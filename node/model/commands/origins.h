@@ -39,9 +39,12 @@ struct gs_origins_result {
     uint32_t count;
     uint64_t final_ms;     /* no event with an earlier timestamp can still arrive */
     struct gs_shard shard; /* this node's shard */
-    /* Only with `stored_in`: the events that so many regions have stored (node/core/waits/copies.h), in the command's
-     * arena. */
+    /* If `stored_in` exceeds 1: the events that so many regions have stored (node/core/waits/copies.h), in the
+     * command's arena. */
     struct gs_vector copied;
+    /* With `stored_in`, each names another region, if there is one. `awaited` is the acting member that has been silent
+     * longest. `source` has the oldest incarnation, so a snapshot is least likely to have replaced its log. */
+    char awaited[GS_REGION_NAME_MAX + 1], source[GS_REGION_NAME_MAX + 1];
 };
 
 #endif

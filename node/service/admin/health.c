@@ -91,9 +91,10 @@ void gs_health_read(const struct gs_service *service, struct gs_health *health) 
         health->degraded = !lease->is_eligible || has_provider_trouble;
         return;
     }
-    if (node->trouble_count < GS_TROUBLES_MAX &&
-        gs_queues_get_trouble(service->queues, &health->node.troubles[node->trouble_count])) {
-        health->node.trouble_count++;
+    for (enum gs_queue_trouble kind = 0; kind < GS_QUEUE_TROUBLES && node->trouble_count < GS_TROUBLES_MAX; kind++) {
+        if (gs_queues_get_trouble(service->queues, kind, &health->node.troubles[node->trouble_count])) {
+            health->node.trouble_count++;
+        }
     }
     health->ready = health->live && is_node_ready(node) && lease->is_valid && !lease->is_draining;
     health->few_peers = node->peers_alive < node->peers_configured && node->peers_alive < node->peer_count;

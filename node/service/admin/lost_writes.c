@@ -185,7 +185,7 @@ static int take_plan(struct gs_request *request, struct gs_response *response, s
     }
     if (!page->dismisses) {
         gs_json_text(&response->body, "warning",
-                     "Workers of subscriptions without storedIn may have processed these writes before they were lost. "
+                     "Workers of subscriptions with storedIn 1 may have processed these writes before they were lost. "
                      "A repeated write has a new eventId, so such workers act again.");
     }
     gs_json_end_object(&response->body);

@@ -6,6 +6,8 @@
 
 #include <inttypes.h>
 
+enum { PATIENCE_MS = 10000 /* a shorter wait for another region is ordinary replication, or a restart */ };
+
 static void write_gauge(struct gs_queues *queues, const char *name, const char *help,
                         uint64_t (*value)(const struct gs_queue_shown *shown), struct gs_buffer *out) {
     gs_buffer_printf(out, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name);
@@ -71,21 +73,46 @@ void gs_queues_write_metrics(struct gs_queues *queues, struct gs_buffer *out) {
     pthread_mutex_unlock(&queues->lock);
 }
 
-bool gs_queues_get_trouble(struct gs_queues *queues, struct gs_trouble *ret_trouble) {
+static bool describe_wait(const struct gs_queue *queue, uint64_t now_ms, struct gs_trouble *trouble) {
+    const struct gs_queue_lag *lag = &queue->shown.lag;
+    if (lag->held_ms < PATIENCE_MS) {
+        return false;
+    }
+    *trouble = (struct gs_trouble){.code = "subscription_waits", .since_ms = now_ms - lag->held_ms};
+    DETAIL(trouble, "the subscription %s waits until another region, such as %s, has stored its next event",
+           queue->name, lag->awaited);
+    REMEDY(trouble,
+           "start that region, or check the network; if it is permanently lost, run globalstate retire %s --stopped",
+           lag->awaited);
+    return true;
+}
+
+static bool describe_hold(const struct gs_queue *queue, uint64_t now_ms, struct gs_trouble *trouble) {
+    const uint64_t oldest_ms = oldest_ms_of(&queue->shown, now_ms);
+    if (now_ms - oldest_ms <= queue->shown.retention_ms) {
+        return false;
+    }
+    *trouble = (struct gs_trouble){.code = "retention_held", .since_ms = oldest_ms + queue->shown.retention_ms};
+    DETAIL(trouble, "retention waits for unacknowledged or parked events of the subscription %s", queue->name);
+    REMEDY(trouble, "run its worker and retry its parked events, or delete the subscription; see "
+                    "docs/runbook.md, \"A subscription falls behind\"");
+    return true;
+}
+
+bool gs_queues_get_trouble(struct gs_queues *queues, enum gs_queue_trouble kind, struct gs_trouble *ret_trouble) {
+    static bool (*const describe[GS_QUEUE_TROUBLES])(const struct gs_queue *, uint64_t, struct gs_trouble *) = {
+        [GS_QUEUE_WAITS] = describe_wait, [GS_QUEUE_HOLDS] = describe_hold};
     const uint64_t now_ms = gs_wall_ms();
-    uint64_t since_ms = now_ms;
+    bool found = false;
     pthread_mutex_lock(&queues->lock);
     for (const struct gs_queue *queue = queues->list; queue != NULL; queue = queue->next) {
-        const uint64_t oldest_ms = oldest_ms_of(&queue->shown, now_ms);
-        if (queue->shown.ours && oldest_ms < since_ms && since_ms - oldest_ms > queue->shown.retention_ms) {
-            since_ms = oldest_ms + queue->shown.retention_ms;
-            *ret_trouble = (struct gs_trouble){.code = "retention_held", .since_ms = since_ms};
-            DETAIL(ret_trouble, "retention waits for unacknowledged or parked events of the subscription %s",
-                   queue->name);
-            REMEDY(ret_trouble, "run its worker and retry its parked events, or delete the subscription; see "
-                                "docs/runbook.md, \"A subscription falls behind\"");
+        struct gs_trouble trouble;
+        if (queue->shown.ours && describe[kind](queue, now_ms, &trouble) &&
+            (!found || trouble.since_ms < ret_trouble->since_ms)) {
+            *ret_trouble = trouble;
+            found = true;
         }
     }
     pthread_mutex_unlock(&queues->lock);
-    return since_ms < now_ms;
+    return found;
 }

@@ -216,8 +216,11 @@ int gs_queue_check_held(struct gs_queue *queue, const gs_origin *origin, uint64_
     GS_ASSERT(queue->names != NULL);
     /* The settings may have been loaded or changed during this read transaction. */
     const int error = queue->names->request.origins.stored_in != queue->settings.stored_in ? copy_names(queue) : 0;
-    if (error == 0) {
-        *ret_held = queue->settings.stored_in > 0 && seq > gs_vector_seq(&queue->names->result.origins.copied, origin);
+    *ret_held = error == 0 && queue->settings.stored_in > 1 &&
+                seq > gs_vector_seq(&queue->names->result.origins.copied, origin);
+    if (*ret_held && (queue->quiet.held.seq != seq || !gs_origin_equal(&queue->quiet.held.origin, origin))) {
+        queue->quiet.held = (struct gs_event_name){.origin = *origin, .seq = seq};
+        queue->quiet.held_since_ms = gs_wall_ms();
     }
     return error;
 }
@@ -319,6 +322,9 @@ int gs_queue_count(struct gs_queue *queue) {
     queue->lag = (struct gs_queue_lag){.events = queue->work.count + queue->ahead.events,
                                        .since_ms = since_ms,
                                        .is_held = is_held,
+                                       .held_ms = is_held ? gs_wall_ms() - queue->quiet.held_since_ms : 0,
                                        .more = queue->ahead.position <= queue->indexed};
+    memcpy(queue->lag.awaited, queue->names->result.origins.awaited, sizeof queue->lag.awaited);
+    memcpy(queue->lag.source, queue->names->result.origins.source, sizeof queue->lag.source);
     return error;
 }

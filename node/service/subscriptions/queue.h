@@ -26,6 +26,8 @@ struct gs_queue_lag {
     uint64_t since_ms; /* when the oldest unacknowledged event was written, or 0 if there is none */
     bool more;         /* the log has further records that were not counted */
     bool is_held;      /* the next unread event waits for other regions to store it */
+    uint64_t held_ms;  /* for how long it had waited */
+    char awaited[GS_REGION_NAME_MAX + 1], source[GS_REGION_NAME_MAX + 1]; /* as in struct gs_origins_result */
 };
 
 struct gs_queue {

@@ -8,7 +8,7 @@
  * 2. Only one worker has an event at a time. A lease lasts for its `ackSeconds`, even across a restart of the node.
  * 3. After the node has confirmed an acknowledgment, this region never delivers the event again.
  * 4. Events of one aggregate are delivered in the order of this region's log (see work.h for details).
- * 5. With the setting `storedIn`, an event is delivered only when so many regions have stored it.
+ * 5. An event is delivered only when `storedIn` regions have stored it, or all acting members if they are fewer.
  * 6. This region's retention removes no event that is unread, unacknowledged or parked.
  *
  * The position is replicated in a gs.subscription aggregate, so it survives the loss of a region. Each region writes
@@ -84,6 +84,7 @@ struct gs_queue_take {
     uint64_t news;    /* the node's count of change notifications before the last gs_queues_take */
     uint64_t next_ms; /* the wall time at which to call gs_queues_take again even if no new event has arrived */
     bool is_repeated;
+    bool is_imminent; /* the next event has only just begun to wait for another region's confirmation */
 };
 /* Makes one attempt to lease events, without waiting for new ones. Replaces the contents of call->out. */
 int gs_queues_take(struct gs_queue_call *call, struct gs_queue_take *take);
@@ -98,7 +99,8 @@ int gs_queues_retry(struct gs_queue_call *call, struct gs_slice events);
 
 /* Appends the subscriptions' metrics to `out` for /metrics. It never waits for the node's state machine. */
 void gs_queues_write_metrics(struct gs_queues *queues, struct gs_buffer *out);
-/* Returns true and describes the health condition if a subscription holds retention back. It does not wait either. */
-bool gs_queues_get_trouble(struct gs_queues *queues, struct gs_trouble *ret_trouble);
+enum gs_queue_trouble { GS_QUEUE_WAITS, GS_QUEUE_HOLDS, GS_QUEUE_TROUBLES };
+/* Returns true if a subscription has this health condition, and describes the oldest one. It does not wait either. */
+bool gs_queues_get_trouble(struct gs_queues *queues, enum gs_queue_trouble kind, struct gs_trouble *ret_trouble);
 
 #endif

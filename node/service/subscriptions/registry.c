@@ -275,13 +275,15 @@ static void monitor(void *context) {
     if (pool != NULL && gs_gateway_catching_up_since(queues->gateway) == 0) {
         update_lags(queues, pool);
     }
-    struct gs_trouble trouble;
-    const bool was_holding = queues->is_holding;
-    queues->is_holding = gs_queues_get_trouble(queues, &trouble);
-    if (queues->is_holding && !was_holding) {
-        gs_log(GS_LOG_WARNING, "retention_held", "%s; %s", trouble.detail, trouble.remedy);
-    } else if (was_holding && !queues->is_holding) {
-        gs_log(GS_LOG_INFO, "over", "retention_held: resolved");
+    for (enum gs_queue_trouble kind = 0; kind < GS_QUEUE_TROUBLES; kind++) {
+        struct gs_trouble trouble = {0};
+        struct gs_trouble *logged = &queues->logged[kind];
+        if (gs_queues_get_trouble(queues, kind, &trouble) && logged->code[0] == '\0') {
+            gs_log(GS_LOG_WARNING, trouble.code, "%s; %s", trouble.detail, trouble.remedy);
+        } else if (trouble.code[0] == '\0' && logged->code[0] != '\0') {
+            gs_log(GS_LOG_INFO, "over", "%s: resolved", logged->code);
+        }
+        *logged = trouble;
     }
     gs_background_request(&queues->monitor, pause_ms(queues));
 }

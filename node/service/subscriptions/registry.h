@@ -16,7 +16,7 @@ struct gs_queues {
     struct gs_shelf shelf;
     atomic_bool ended;
     struct gs_background monitor;                 /* the job that updates the lags and the holds on retention */
-    bool is_holding;                              /* that job has logged retention_held */
+    struct gs_trouble logged[GS_QUEUE_TROUBLES];  /* the conditions that this job has last found */
     const struct gs_retention *_Atomic retention; /* borrowed; NULL if events are retained indefinitely */
 };
 

@@ -121,7 +121,8 @@ static int read_regions(struct gs_slice value, struct gs_arena *arena, struct gs
 int gs_queue_settings_read(struct gs_slice value, bool stored, struct gs_arena *arena,
                            struct gs_queue_settings *ret_settings, struct gs_problem *problem) {
     struct gs_slice values[MEMBERS] = {{0}};
-    struct gs_queue_settings settings = {.retries = GS_QUEUE_RETRIES_DEFAULT, .ack_s = GS_QUEUE_ACK_S_DEFAULT};
+    struct gs_queue_settings settings = {
+        .retries = GS_QUEUE_RETRIES_DEFAULT, .ack_s = GS_QUEUE_ACK_S_DEFAULT, .stored_in = GS_QUEUE_STORED_IN_DEFAULT};
     int error = read_members(value, stored, values, problem);
     error = error != 0 ? error
                        : read_list(values[TYPES], "/types", GS_QUEUE_NAMES_MAX, gs_id_valid, arena, &settings.types,
@@ -143,7 +144,6 @@ int gs_queue_settings_read(struct gs_slice value, bool stored, struct gs_arena *
     error = error != 0
                 ? error
                 : read_number(values[STORED_IN], "/storedIn", 1, GS_QUEUE_STORED_IN_MAX, &settings.stored_in, problem);
-    settings.stored_in = settings.stored_in > 1 ? settings.stored_in : 0;
     settings.limited = values[AGGREGATES].bytes != NULL;
     if (error == 0) {
         *ret_settings = settings;
@@ -165,12 +165,11 @@ static void write_texts(const char *name, const struct gs_slice *texts, uint32_t
 
 /* In the order of the names, as canonical maps are. */
 void gs_queue_settings_write(const struct gs_queue_settings *settings, struct gs_buffer *out) {
-    uint32_t count = 2;
+    uint32_t count = 3;
     count += settings->limited ? 1 : 0;
     count += settings->event_type_count > 0 ? 1 : 0;
     count += settings->from.length > 0 ? 1 : 0;
     count += gs_queue_settings_has_regions(settings) ? 1 : 0;
-    count += settings->stored_in > 0 ? 1 : 0;
     count += settings->type_count > 0 ? 1 : 0;
     gs_write_map(out, count);
     write_key(names[ACK_SECONDS], out);
@@ -196,10 +195,8 @@ void gs_queue_settings_write(const struct gs_queue_settings *settings, struct gs
     }
     write_key(names[RETRIES], out);
     gs_write_uint(out, settings->retries);
-    if (settings->stored_in > 0) {
-        write_key(names[STORED_IN], out);
-        gs_write_uint(out, settings->stored_in);
-    }
+    write_key(names[STORED_IN], out); /* also the default, because that of release 0.8 is 1 */
+    gs_write_uint(out, settings->stored_in);
     if (settings->type_count > 0) {
         write_texts(names[TYPES], settings->types, settings->type_count, out);
     }
@@ -225,9 +222,7 @@ void gs_queue_settings_show(const struct gs_queue_settings *settings, struct gs_
     gs_json_slice(out, names[FROM], settings->from);
     gs_json_uint(out, names[RETRIES], settings->retries);
     gs_json_uint(out, names[ACK_SECONDS], settings->ack_s);
-    if (settings->stored_in > 0) {
-        gs_json_uint(out, names[STORED_IN], settings->stored_in);
-    }
+    gs_json_uint(out, names[STORED_IN], settings->stored_in);
 }
 
 void gs_queue_settings_limit(struct gs_queue_settings *settings, const struct gs_principal *principal) {

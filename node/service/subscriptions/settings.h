@@ -11,6 +11,7 @@ enum {
     GS_QUEUE_RETRIES_MAX = 100,
     GS_QUEUE_ACK_S_DEFAULT = 30,
     GS_QUEUE_ACK_S_MAX = 86400,
+    GS_QUEUE_STORED_IN_DEFAULT = 2,
     GS_QUEUE_STORED_IN_MAX = 999
 };
 
@@ -28,7 +29,7 @@ struct gs_queue_settings {
     struct gs_slice from; /* "now", "start" or a cursor; empty if the setting was omitted */
     uint32_t retries;
     uint32_t ack_s;
-    uint32_t stored_in; /* an event is delivered once so many regions have stored it; 0 if one is enough */
+    uint32_t stored_in; /* an event is delivered once so many regions have stored it */
     bool limited;       /* the subscription is limited to the `patterns` of the token that created it */
     struct gs_slice *patterns;
     uint32_t pattern_count;

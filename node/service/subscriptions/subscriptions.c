@@ -137,8 +137,11 @@ static int attempt_take(struct gs_request *request, struct gs_response *response
         return gs_fault_set(fault, GS_ETIMEOUT);
     }
     const uint64_t now_ms = gs_mono_ms();
-    if (error != 0 || worker->take.count > 0 || now_ms >= worker->until_ms) {
+    if (error != 0 || worker->take.count > 0) {
         return error;
+    }
+    if (now_ms >= worker->until_ms) { /* a worker that stops at an empty response must not miss a recent event */
+        return worker->take.is_imminent ? gs_await_timer(request, GS_QUEUE_GATHER_MS, resume_take) : 0;
     }
     const uint64_t wall_ms = gs_wall_ms();
     const uint64_t due_ms = worker->take.next_ms > wall_ms ? worker->take.next_ms - wall_ms : 0;

@@ -88,7 +88,8 @@
     description: >-
       Leases the returned events to the calling worker for `ackSeconds`. Events that are not acknowledged within that
       time are delivered again, possibly to another worker. The events of one aggregate are delivered in order. With
-      `waitMs`, the request waits for events and returns as soon as one is available.
+      `waitMs`, the request waits for events and returns as soon as one is available. It also waits up to a second
+      for another region to store the next event (`storedIn`).
     requestBody:
       required: false
       content:
@@ -202,11 +203,11 @@ SubscriptionSettings:
       type: integer
       minimum: 1
       maximum: 999
-      default: 1
+      default: 2
       description: >-
-        Delivers an event only when this many regions have stored it, or all regions of a smaller cluster. With 2, a
-        worker receives no event that the loss or suspension of one region can undo. Values above 1 are rejected
-        until all regions run 0.8.
+        Delivers an event only when this many regions have stored it. Regions that are drained, suspended or retired, or
+        have never started, are not awaited. With 2, a worker receives no event that the loss or suspension of one
+        region can undo. With 1, workers continue while their region is cut off.
 SubscriptionRegions:
   description: >-
     Delivers only events that were written in these regions; `own` is the region that serves the request. Defaults to
@@ -217,7 +218,7 @@ SubscriptionRegions:
 Subscription:
   type: object
   additionalProperties: false
-  required: [name, from, retries, ackSeconds, lag, leased, parked, gone]
+  required: [name, from, retries, ackSeconds, storedIn, lag, leased, parked, gone]
   properties:
     name: {$ref: "#/components/schemas/Name"}
     types: {type: array, items: {$ref: "#/components/schemas/Name"}}
@@ -226,7 +227,7 @@ Subscription:
     from: {type: string}
     retries: {type: integer}
     ackSeconds: {type: integer}
-    storedIn: {type: integer, description: "Present if it is greater than 1."}
+    storedIn: {type: integer}
     lag:
       type: object
       description: >-

@@ -18,17 +18,14 @@ enum {
     CHOOSE_MS = 100,       /* after this time, a scan for rare events delivers what it has found */
     UNSTORED_MAX = 100000, /* the most nonmatching records that a restart would have to scan again */
     HELD_CHECK_MS_MAX = 500,
+    IMMINENT_MS = 1000,
     HELD = 1 /* a result of the functions that choose events */
 };
 
 /* Returns HELD if the event must wait for other regions. All later events wait too, which keeps their order. */
-static int admit(struct gs_queue *queue, const gs_origin *origin, uint64_t seq, uint64_t now_ms) {
+static int admit(struct gs_queue *queue, const gs_origin *origin, uint64_t seq) {
     bool is_held = false;
     const int error = gs_queue_check_held(queue, origin, seq, &is_held);
-    if (is_held && (queue->quiet.held.seq != seq || !gs_origin_equal(&queue->quiet.held.origin, origin))) {
-        queue->quiet.held = (struct gs_event_name){.origin = *origin, .seq = seq};
-        queue->quiet.held_since_ms = now_ms;
-    }
     return is_held ? HELD : error;
 }
 
@@ -37,7 +34,7 @@ static int choose_under_way(struct gs_queue *queue, struct gs_choice *choice) {
     for (uint32_t i = 0; i < queue->work.count && error == 0 && !choice->full;) {
         struct gs_work_item *item = &queue->work.items[i];
         bool is_dropped = false;
-        error = admit(queue, &item->origin, item->seq, choice->now_ms);
+        error = admit(queue, &item->origin, item->seq);
         if (error == 0 && item->announces_expiry && gs_choice_takes(choice, item)) {
             error = gs_queue_drop_void(queue, item, &is_dropped);
         }
@@ -55,7 +52,7 @@ static int choose_new(struct gs_queue *queue, struct gs_choice *choice) {
         error = gs_queue_next(queue);
         const uint32_t event = (uint32_t)queue->reach.event;
         if (error == 0) {
-            error = admit(queue, &queue->cursor.record->head.origin, queue->cursor.event->seq, choice->now_ms);
+            error = admit(queue, &queue->cursor.record->head.origin, queue->cursor.event->seq);
         }
         error = error == 0 ? gs_queue_meet(queue) : error;
         bool is_dropped = false;
@@ -189,6 +186,7 @@ static int take_now(struct gs_queue_call *call, struct gs_queue_take *take, stru
         }
     }
     if (queue != NULL) {
+        take->is_imminent = queue->quiet.is_held && gs_wall_ms() - queue->quiet.held_since_ms < IMMINENT_MS;
         gs_queues_leave(call->queues, queue);
     }
     gs_choice_close(&choice);

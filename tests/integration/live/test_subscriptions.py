@@ -204,7 +204,7 @@ class Subscriptions(Case):
         self.call("GET", "/" + name, status=404)
 
     def test_a_single_region_satisfies_stored_in(self):
-        name = self.make(storedIn=2)
+        name = self.make()
         events = self.write(name, "a")
         self.assertEqual((self.take(name)[0], self.call("GET", "/" + name)["storedIn"]), (events, 2))
 
@@ -287,8 +287,8 @@ class StoredIn(Case):
         return lag["events"], lag.get("awaitsRegions")
 
     def test_an_event_waits_for_a_second_region(self):
-        name, released = self.make(storedIn=2), next(self.names)
-        self.call("PUT", "/" + released, {"types": [name]}, 201)
+        name, released = self.make(), next(self.names)
+        self.call("PUT", "/" + released, {"types": [name], "storedIn": 1}, 201)
         confirmed = self.write(name, "a", headers=STORED)
         self.links.isolate(EU)
         held = self.write(name, "b", "c")
@@ -300,17 +300,29 @@ class StoredIn(Case):
         self.node.kill()
         self.node.start()
         self.assertEqual((self.take(name, waitMs=300), self.lag(name)), (([], None), (2, True)))
+        self.assertEqual(self.call("GET", "/" + released)["storedIn"], 1)
         self.links.heal()
         self.assertEqual((self.take(name, waitMs=30000)[0], self.lag(name)), (held, (2, None)))
 
+    def test_confirmations_survive_a_restart_without_peers(self):
+        name = self.make()
+        events = self.write(name, "a", node=self.cluster[US])
+        self.cluster.wait_converged()
+        events += self.write(name, "b", headers=STORED)
+        self.links.isolate(EU)
+        self.node.stop()
+        self.node.start()
+        self.assertEqual(self.take(name, waitMs=5000)[0], events)
+
     def test_a_confirmed_write_is_delivered_at_once(self):
-        name = self.make(storedIn=2)
+        name = self.make()
         self.cluster.wait_converged()
         for id in "abcde":
             self.assertEqual(self.write(name, id, headers=STORED), self.take(name)[0])
+        self.assertEqual(self.write(name, "f"), self.take(name)[0], "a take allows for one round trip")
 
     def test_the_author_counts_and_more_regions_can_be_required(self):
-        name, three = self.make(storedIn=2), next(self.names)
+        name, three = self.make(), next(self.names)
         self.call("PUT", "/" + three, {"types": [name], "storedIn": 9}, 201)
         self.cluster.wait_converged()
         self.links.isolate(AP)
@@ -321,16 +333,42 @@ class StoredIn(Case):
         self.assertEqual(self.take(three, waitMs=30000)[0], events)
 
     def test_the_choice_holds_back_events_that_were_read_before(self):
-        name = self.make()
+        name = self.make(storedIn=1)
         self.links.isolate(EU)
         first, second = self.write(name, "a", "a")
         _, lease = self.take(name, limit=1)
         self.assertEqual(self.take(name)[0], [], "this call reads the second event, which waits for the first")
         self.done(name, lease)
-        self.call("PUT", "/" + name, {"types": [name], "storedIn": 2})
+        self.call("PUT", "/" + name, {"types": [name]})
         self.assertEqual(self.take(name, waitMs=300)[0], [])
         self.links.heal()
         self.assertEqual(self.take(name, waitMs=30000)[0], [second])
+
+
+class TwoRegions(Case):
+    regions = (EU, US)
+
+    def awaited(self):
+        problems = self.node.call("GET", "/health").json["problems"]
+        return next((each for each in problems if each["code"] == "subscription_waits"), None)
+
+    def test_only_an_acting_member_is_awaited(self):
+        name, there = self.make(), self.cluster[US]
+        self.cluster.wait_converged()
+        there.kill()
+        events = self.write(name, "a")
+        self.assertEqual((self.take(name, waitMs=300)[0], self.awaited()), ([], None))
+        wait_for("the health condition", self.awaited, 40, every=0.5)
+        self.assertRegex(self.awaited()["detail"], f"subscription {name} .* {US}")
+        self.assertIn(f"globalstate retire {US}", self.awaited()["remedy"])
+        there.start()
+        self.assertEqual(self.take(name, waitMs=30000)[0], events)
+        self.cluster.wait_linked()
+        self.assertLess(there.call("POST", "/cluster/drain", {}).status, 300)
+        self.cluster.wait_converged()
+        there.kill()
+        events = self.write(name, "b")
+        self.assertEqual(self.take(name)[0], events)
 
 
 class WritingRegions(Case):

@@ -280,7 +280,7 @@ class Fence(Case):
         self.begin(GS_SUSPEND_AFTER="5000")
         ap = self.ap
         wait_for("a write with a home", lambda: ap.patch("hero/ada", assign("/level", 1)).status == 200)
-        self.assertEqual(ap.call("PUT", "/subscriptions/work", {"types": ["note"]}).status, 201)
+        self.assertEqual(ap.call("PUT", "/subscriptions/work", {"types": ["note"], "storedIn": 1}).status, 201)
         self.assertLess(ap.call_linked("PUT", "/actions/look", {"source": LOOK}, PATIENT).status, 300)
         self.network.cut_all()
         self.assertIn("globalstate unfence", condition(ap, "fenced")["remedy"])
@@ -294,7 +294,7 @@ class Fence(Case):
         for method, path, body in NEED_A_LEASE:
             answer = ap.call(method, path, body)
             self.assertEqual((answer.status, answer.json["code"]), (503, "draining"), (method, path))
-        for path, unchanged in (("/subscriptions/work", {"types": ["note"]}), ("/schema/hero", {"writes": "home"})):
+        for path, unchanged in (("/subscriptions/work", {"types": ["note"], "storedIn": 1}), ("/schema/hero", {"writes": "home"})):
             self.assertEqual(ap.call("PUT", path, unchanged).status, 200, path)
         self.assertEqual(len(ap.call("POST", "/subscriptions/work/take", {"waitMs": 10000}).json["events"]), 2)
         self.assertEqual(ap.call("POST", "/state/note/a/rollback", {"toVersion": 1, "reason": "a typo"}).status, 201)

@@ -312,7 +312,7 @@ class TwoRegions(unittest.TestCase):
         workers = [(self.eu, "retries"), (self.eu, "copies"), (self.us, "refunds")]
         for node, worker in workers:
             only = {} if worker == "copies" else {"eventTypes": ["gs.expired"]}
-            succeed(node.call("PUT", "/subscriptions/" + worker, {"from": "now", "types": ["match"], **only}))
+            succeed(node.call("PUT", "/subscriptions/" + worker, {"from": "now", "types": ["match"], "storedIn": 1, **only}))
         expire(self.eu, name)
         self.assertEqual(len(self.take(self.eu, "retries", failed=["gs.expired"])), 1)
         renew(self.us, name)
@@ -333,7 +333,7 @@ class TwoRegions(unittest.TestCase):
         """The announcement is void when it reaches US, and the reuse follows it."""
         name = "match/reinstated"
         self.create_and_cut(name)
-        succeed(self.us.call("PUT", "/subscriptions/late", {"from": "now", "eventTypes": ["gs.expired"]}))
+        succeed(self.us.call("PUT", "/subscriptions/late", {"from": "now", "eventTypes": ["gs.expired"], "storedIn": 1}))
         expire(self.eu, name)
         renew(self.us, name)
         self.eu.write(name, assign("/host", "bob"))

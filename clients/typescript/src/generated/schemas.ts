@@ -320,7 +320,7 @@ export type SubjectErased = { subject: string; actorHidden?: boolean; events: Co
 export type SubjectExport = { subject: string; events: FeedEvent[]; timers?: Timer[]; audit: AuditEntry[]; next: string
     | null };
 export type Subscription = { name: Name; types?: Name[]; eventTypes?: Name[]; regions?: SubscriptionRegions;
-    from: string; retries: number; ackSeconds: number; storedIn?: number; lag: { events: Count; seconds: Count;
+    from: string; retries: number; ackSeconds: number; storedIn: number; lag: { events: Count; seconds: Count;
     more?: boolean; awaitsRegions?: boolean }; leased: Count; parked: Count; gone: Count };
 export type SubscriptionList = { items: Subscription[] };
 export type SubscriptionRegions = "own" | string[];
