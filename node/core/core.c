@@ -264,6 +264,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     }
     if (error == 0 && !core->mode.recovering) {
         error = gs_erasures_step(core, update);
+        error = error != 0 ? error : gs_erasures_release(core, update);
         error = error == 0 && update->erased_count > 0 ? gs_import_strip(core) : error;
     }
     gs_packing_step(core);

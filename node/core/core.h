@@ -309,6 +309,7 @@ struct gs_core_rebuild {
     struct gs_vector cut;       /* of the events within it only; else of all that are stored */
     bool is_leaf;               /* all that is wanted is its leaf in the digest tree, … */
     struct gs_digest_tree like; /* … of a tree like this, which is empty: gs_digest_leaf_of */
+    bool precedes_erasure;      /* a snapshot needs the state even if the aggregate was erased after the cut */
     uint64_t kept_version;      /* unless 0, the result has this version, and a checkpointed state may stand for it */
 };
 
@@ -362,7 +363,7 @@ struct gs_update {
      * has all of them. The names are borrowed until the next step. */
     struct gs_slice *erased;
     uint32_t erased_count, erased_capacity;
-    /* The same for erased aggregates whose newest version is now in a stored checkpoint. From then on, no start needs
+    /* The same for erased aggregates whose hold has ended (state/erasure.h). From then on, nothing needs
      * the contents of their events. An aggregate is named again if a concurrent write to it arrives. */
     struct gs_slice *erased_kept;
     uint32_t erased_kept_count, erased_kept_capacity;

@@ -234,6 +234,7 @@ core_lib = static_library(
     'state/cells.c',
     'state/compact.c',
     'state/erasure.c',
+    'state/erasure_hold.c',
     'state/erasure_repeat.c',
     'state/foreign_erasure.c',
     'state/foreign_record.c',

@@ -106,6 +106,7 @@ struct gs_past_point {
     gs_hlc clock; /* BEFORE: of the event */
     gs_origin origin;
     const struct gs_vector *cut;
+    bool precedes_erasure; /* an erased state has no context, so the cut alone would not exclude it */
     /* Not NULL: nothing but signed batches counts: kept states are passed over, and each batch whose events are used is
      * put to this first. Its error, but for GS_ENOMEM, is GS_ECORRUPT. */
     int (*verify)(void *context, const struct gs_batch_head *head);

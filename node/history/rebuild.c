@@ -106,15 +106,15 @@ static int find_limit(struct rebuild *rebuild, uint64_t *ret_version) {
     return error;
 }
 
-static bool fits_cut(const struct gs_aggregate *aggregate, const struct gs_vector *cut) {
+static bool fits_cut(const struct gs_aggregate *aggregate, const struct gs_past_point *point) {
     const struct gs_context *context = gs_aggregate_context(aggregate);
     for (uint32_t i = 0; i < context->count; i++) {
         const gs_origin *origin = &context->entries[i].origin;
-        if (gs_context_seq(context, origin) > gs_vector_seq(cut, origin)) {
+        if (gs_context_seq(context, origin) > gs_vector_seq(point->cut, origin)) {
             return false;
         }
     }
-    return true;
+    return !point->precedes_erasure || !gs_aggregate_is_erased(aggregate);
 }
 
 /* A kept state whose newest event is of this clock. */
@@ -148,7 +148,7 @@ static int begin_with(struct rebuild *rebuild, uint64_t version) {
             error = error == GS_ENOMEM ? error : 0;
         }
         if (error == 0 && aggregate != NULL && rebuild->point->kind == GS_POINT_CUT &&
-            !fits_cut(aggregate, rebuild->point->cut)) {
+            !fits_cut(aggregate, rebuild->point)) {
             gs_aggregate_free(aggregate);
             aggregate = NULL;
         }

@@ -87,13 +87,13 @@ static int read_state(const struct planning *planning, const struct gs_keep_stat
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
-static int check_not_erased(const struct planning *planning, const struct gs_keep_state *newest,
-                            struct gs_kept_state *kept) {
-    struct gs_aggregate *aggregate = NULL;
-    int error = read_state(planning, newest, newest->version, UINT64_MAX, kept);
-    error = error != 0 ? error : gs_aggregate_decode(kept->state.bytes, kept->state.length, NULL, &aggregate);
-    error = error == 0 && gs_aggregate_is_erased(aggregate) ? GS_EUNSUPPORTED : error;
-    gs_aggregate_free(aggregate);
+/* An erasure deletes the earlier states before it changes the log. Without one, the log must still have the values. */
+static int check_not_removed(const struct planning *planning, const struct gs_keep_state *newest, uint64_t version) {
+    const struct gs_past_point point = {.kind = GS_POINT_VERSION, .version = version};
+    struct gs_past_state past = {0};
+    int error = gs_past_rebuild(&planning->past, newest->type, newest->id, &point, &past, &(struct gs_problem){0});
+    error = error == 0 && gs_aggregate_is_erased(past.aggregate) ? GS_EUNSUPPORTED : error;
+    gs_past_state_close(&past);
     return error;
 }
 
@@ -137,10 +137,10 @@ static int on_state(void *context, const struct gs_keep_state *newest) {
         return planning->has_point ? 0 : GS_EUNSUPPORTED;
     }
     int error = find_versions(planning, newest, &at_low, &at_point);
-    if (error == 0 && planning->is_attested && at_point > 0 && at_point < newest->version) {
-        error = check_not_erased(planning, newest, &kept);
-    }
     error = error != 0 ? error : read_state(planning, newest, at_point, position, &kept);
+    if (error == 0 && planning->is_attested && kept.version == 0 && at_point > 0 && at_point < newest->version) {
+        error = check_not_removed(planning, newest, at_point);
+    }
     if (error == 0 && kept.version < at_low) {
         error = add_rebuilt(planning, newest, at_point);
         kept.version = at_point;

@@ -204,6 +204,7 @@ static void count_versions(struct sim_world *world, struct sim_node *node, const
 }
 
 void sim_node_disk_changed(struct sim_node *node) {
+    node->removed.length = 0;
     if (node->witness.state == GS_STORE_WITNESS_VALID) {
         node->witness.state = GS_STORE_WITNESS_VOID;
         node->goes_on = false;
@@ -300,6 +301,7 @@ void sim_node_crash(struct sim_world *world, struct sim_node *node) {
 }
 
 void sim_node_close(struct sim_node *node) {
+    gs_buffer_close(&node->removed);
     gs_core_free(node->core);
     sim_replaced_free(node->replaced_process);
     gs_buffer_close(&node->pending);
@@ -422,6 +424,7 @@ static void carry_out(struct sim_world *world, struct sim_node *node, enum gs_co
     for (uint32_t i = 0; i < update->rebuild_count; i++) {
         sim_rebuild(world, node, &update->rebuilds[i]);
     }
+    sim_note_removed(node, update);
     for (uint32_t i = 0; i < update->load_count; i++) {
         sim_cold_load(world, node, &update->loads[i]);
     }

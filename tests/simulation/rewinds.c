@@ -1,5 +1,6 @@
 #include "tests/simulation/rewinds.h"
 
+#include "node/core/state/cells.h"
 #include "node/history/locate.h"
 #include "node/history/past.h"
 #include "node/history/rewind.h"
@@ -119,6 +120,21 @@ static bool has_erased_state(const struct sim_disk *disk) {
     return has;
 }
 
+/* True if a real store would lack an erased state that its rewind point attests. */
+static bool lacks_attested_state(const struct sim_node *node) {
+    struct gs_rewind_point point;
+    uint8_t key[GS_CELL_KEY_MAX];
+    const bool is_attested = gs_rewind_point_read(sim_rewind_point(&node->disk), &point) && point.is_attested;
+    bool lacks = false;
+    for (uint32_t i = 0; is_attested && i < node->disk.keep_count; i++) {
+        for (uint32_t j = 0; !lacks && j < node->disk.keeps[i]->count; j++) {
+            const struct gs_keep_state *state = &node->disk.keeps[i]->states[j];
+            lacks = state->position > point.position && sim_is_removed(node, gs_cell_key(state->type, state->id, key));
+        }
+    }
+    return lacks;
+}
+
 /* True if the aggregate had only rights at `position`, and `state` is a later version. */
 static bool follows_only_rights(struct gs_history_reader *reader, const struct gs_keep_state *state,
                                 uint64_t position) {
@@ -159,7 +175,8 @@ bool sim_rewind(struct sim_world *world, struct sim_node *node, uint64_t after, 
     struct gs_rewind_point point;
     const bool must_succeed = is_suspension && gs_rewind_point_read(sim_rewind_point(disk), &point) &&
                               point.position <= after && !has_erased_state(disk);
-    int error = after >= disk->base.position ? reader->methods->begin(reader) : GS_EUNSUPPORTED;
+    int error =
+        after >= disk->base.position && !lacks_attested_state(node) ? reader->methods->begin(reader) : GS_EUNSUPPORTED;
     if (error == 0 && after % 2 == 0) {
         thin_out(disk, reader);
     }

@@ -3,12 +3,16 @@
  *
  * usage: test_erasure [RUNS [FIRST_SEED]] */
 #include "node/core/check.h"
+#include "node/core/closing/suspension.h"
+#include "node/core/show/trouble.h"
 #include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
 #include "tests/simulation/options.h"
+#include "tests/simulation/outages.h"
 #include "tests/simulation/rollbacks.h"
 #include "tests/simulation/sessions.h"
+#include "tests/simulation/suspensions.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -254,6 +258,252 @@ static void test_a_comparison_finds_no_difference(void **state) {
     }
 }
 
+/* --- holds --- */
+
+#define RUN_UNTIL(world, ms, condition)                                   \
+    for (const uint64_t end_ms = (world)->now_ms + (ms); !(condition);) { \
+        sim_run(world, 1);                                                \
+        assert_string_equal((world)->failure, "");                        \
+        assert_true((world)->now_ms < end_ms);                            \
+    }
+
+enum { CROWD = 600 /* players, whose snapshot has many chunks */ };
+
+static bool is_removed(const struct sim_world *world, uint32_t node, const char *id) {
+    uint8_t key[GS_CELL_KEY_MAX];
+    return sim_is_removed(&world->nodes[node], gs_cell_key(text(SIM_THING), text(id), key));
+}
+
+/* `region` is the first one that the erasure's status names. */
+static void assert_held(struct sim_world *world, uint32_t node, const char *id, enum gs_erasure_wait wait,
+                        uint32_t region) {
+    struct gs_command *command = gs_command_new(GS_COMMAND_STABILITY);
+    command->request.stability.key = (struct gs_read_key){.aggregate_type = text(SIM_THING), .aggregate_id = text(id)};
+    assert_true(call(world, node, command));
+    assert_false(is_removed(world, node, id));
+    assert_int_equal(command->result.stability.erasure_wait, wait);
+    assert_string_equal(command->result.stability.holders[0].region.text,
+                        gs_trust_find_key(&world->trust, &world->nodes[region].keys.public_key)->region);
+    gs_command_free(command);
+}
+
+static void test_the_removal_waits_for_a_second_region(void **state) {
+    struct sim_world *world = *state;
+    accept_write(world, A, NAME("first"));
+    sim_run(world, 100);
+    sim_sessions_isolate(world, A, true);
+    erase(world, A, "p");
+    for (int starts = 0; starts < 2; starts++) {
+        sim_run(world, 3000);
+        assert_false(sim_session_read(world, A, "p").exists);
+        assert_false(is_removed(world, A, "p"));
+        sim_sessions_restart(world, A);
+    }
+    sim_run(world, 3000);
+    assert_int_equal(world->nodes[A].core->erasures->wait, GS_ERASURE_AWAITS_REGION);
+    sim_set_links(world, &world->nodes[A], 1U << C, false);
+    RUN_UNTIL(world, 5000, is_removed(world, A, "p") && is_removed(world, C, "p"));
+    assert_erased_everywhere(world);
+}
+
+static void test_an_only_region_removes_at_once(void **state) {
+    struct sim_world *world = sim_sessions_open(7, 1, false);
+    (void)state;
+    erase(world, A, "p");
+    RUN_UNTIL(world, 100, is_removed(world, A, "p"));
+    sim_sessions_close(world);
+}
+
+static bool is_whole(struct sim_world *world) {
+    bool whole = true;
+    for (uint32_t i = 0; whole && i < NODES; i++) {
+        whole = world->nodes[i].core != NULL && !gs_core_is_catching_up(world->nodes[i].core) &&
+                gs_suspensions_open_count(world->nodes[i].core) == 0;
+    }
+    return whole && sim_all_linked(world) && sim_forms_open(world) && sim_all_agree(world);
+}
+
+static const char *player_id(uint32_t number) {
+    static char id[16];
+    (void)snprintf(id, sizeof id, "p%u", number);
+    return id;
+}
+
+/* Retention has removed the players' events from every log. */
+static struct sim_world *open_aged(uint32_t players) {
+    const struct sim_plan plan = {.seed = 2,
+                                  .nodes = NODES,
+                                  .delay_ms_max = 1, /* messages arrive in order */
+                                  .disk_ms_max = 3,
+                                  .suspensions = true,
+                                  .rights = true,
+                                  .catches_up = true,
+                                  .asides = true,
+                                  .retention_ms = 500};
+    struct sim_world *world = calloc(1, sizeof *world);
+    assert_non_null(world);
+    sim_world_open(world, &plan);
+    world->healed = true;
+    for (uint32_t i = 0; i < NODES; i++) {
+        world->nodes[i].clock_offset_ms = 5000; /* no clock goes back */
+    }
+    RUN_UNTIL(world, 30000, is_whole(world));
+    for (uint32_t i = 0; i < players; i++) {
+        assert_int_equal(sim_session_write(world, i % NODES, player_id(i), NAME("first")), 0);
+    }
+    sim_run(world, 10000);
+    for (uint32_t i = 0; i < NODES; i++) {
+        assert_int_not_equal(world->nodes[i].core->base->position, 0);
+    }
+    return world;
+}
+
+static bool suspend(struct sim_world *world, uint32_t node) {
+    (void)sim_suspensions_force(world, A, node);
+    sim_run(world, 100);
+    return gs_suspension_describe(world->nodes[A].core, &world->nodes[node].keys.public_key).stage ==
+           GS_SUSPENSION_SUSPENDED;
+}
+
+/* The first erasure has reached the other regions, but may be newer than the rewind point when the links fail. */
+static void test_a_return_needs_no_snapshot(void **state) {
+    (void)state;
+    for (uint64_t before_ms = 20; before_ms < 1500; before_ms *= 2) {
+        struct sim_world *world = open_aged(NODES);
+        erase(world, B, "p0");
+        sim_run(world, before_ms);
+        sim_sessions_isolate(world, C, true);
+        erase(world, C, "p1");
+        sim_run(world, 2000);
+        assert_held(world, C, "p1", GS_ERASURE_AWAITS_REGION, A);
+        if (before_ms % 3 == 1) {
+            sim_sessions_restart(world, C);
+        }
+        RUN_UNTIL(world, 60000, suspend(world, C));
+        sim_sessions_isolate(world, C, false);
+        RUN_UNTIL(world, 60000, is_whole(world));
+        for (uint32_t i = 0; i < NODES; i++) {
+            RUN_UNTIL(world, 5000, is_removed(world, i, "p0") && is_removed(world, i, "p1"));
+        }
+        assert_int_equal(world->rewound, 1);
+        assert_int_equal(world->aside, 0);
+        sim_sessions_close(world);
+    }
+}
+
+static const struct gs_bootstrap *transfer(const struct sim_world *world) {
+    static const struct gs_bootstrap none;
+    return world->nodes[C].core != NULL ? world->nodes[C].core->bootstrap : &none;
+}
+
+/* Region C loses its disk, and receives the root of a snapshot without its links to `cut`. Returns the sender. */
+static uint32_t begin_snapshot(struct sim_world *world, uint64_t cut) {
+    struct sim_outages outages = {0};
+    world->links[A][C].slow_ms = world->links[B][C].slow_ms = 150;
+    sim_outage_begin(world, &outages, C, SIM_KILLED);
+    sim_outage_end(world, &outages, C, SIM_EMPTY_DISK);
+    sim_set_links(world, &world->nodes[C], cut, true);
+    RUN_UNTIL(world, 30000, transfer(world)->phase == GS_BOOTSTRAP_FETCHING);
+    return memcmp(&transfer(world)->key, &world->nodes[A].keys.public_key, sizeof(gs_public_key)) == 0 ? A : B;
+}
+
+/* The transfer continues at so many bytes per second. */
+static void limit_snapshot(struct sim_world *world, uint64_t rate) {
+    world->nodes[C].core->bootstrap->rate = rate;
+}
+
+static void finish_snapshot(struct sim_world *world, uint32_t erased) {
+    RUN_UNTIL(world, 120000, world->installed == 1);
+    RUN_UNTIL(world, 30000, world->nodes[C].core != NULL && !gs_core_is_catching_up(world->nodes[C].core));
+    for (uint32_t i = 0; i < erased; i++) {
+        assert_true(is_erased(world, C, player_id(i)));
+    }
+    for (uint32_t i = 0; i < NODES; i++) {
+        RUN_UNTIL(world, 30000, is_removed(world, i, player_id(erased - 1)));
+    }
+    sim_sessions_settle(world);
+    sim_sessions_close(world);
+}
+
+/* The transfer outlasts GS_ERASURE_ASK_MS. */
+static void test_a_snapshot_finishes_while_players_are_erased(void **state) {
+    struct sim_world *world = open_aged(CROWD);
+    uint32_t erased = 0;
+    bool is_confirmed = false;
+    (void)state;
+    erase(world, A, player_id(erased++));
+    sim_run(world, 100);
+    const uint32_t sender = begin_snapshot(world, 0);
+    const uint64_t began_ms = world->now_ms;
+    limit_snapshot(world, 2000);
+    for (; transfer(world)->active && erased < CROWD / 2; erased++) {
+        assert_string_equal(transfer(world)->trouble, "");
+        is_confirmed = transfer(world)->confirmed;
+        erase(world, erased % 2, player_id(erased));
+        assert_int_equal(sim_session_write(world, erased % 2, player_id(CROWD - erased), GOLD(1)), 0);
+        sim_run(world, 200);
+        if (erased == 5) {
+            assert_held(world, sender, "p1", GS_ERASURE_AWAITS_SNAPSHOT, C);
+        }
+    }
+    assert_int_equal(world->installed, 1);
+    assert_true(is_confirmed && world->now_ms - began_ms > GS_ERASURE_ASK_MS + 5000);
+    finish_snapshot(world, erased);
+}
+
+/* The second region has had no link with the receiver, and so has removed the values. */
+static void test_a_late_second_region_does_not_contradict_the_sender(void **state) {
+    struct sim_world *world = open_aged(CROWD);
+    (void)state;
+    assert_int_equal(begin_snapshot(world, 1U << B), A);
+    limit_snapshot(world, 2000);
+    erase(world, B, "p0");
+    RUN_UNTIL(world, 5000, is_removed(world, B, "p0"));
+    sim_set_links(world, &world->nodes[C], 1U << B, false);
+    RUN_UNTIL(world, 120000, transfer(world)->second_tries > 2 || transfer(world)->trouble[0] != '\0');
+    assert_string_equal(transfer(world)->trouble, "");
+    finish_snapshot(world, 1);
+}
+
+static bool health_mentions(const struct sim_world *world, const char *words) {
+    struct gs_trouble troubles[GS_TROUBLES_MAX];
+    bool mentions = false;
+    for (uint32_t i = gs_core_troubles(world->nodes[C].core, troubles, GS_TROUBLES_MAX); i-- > 0;) {
+        mentions = mentions || strstr(troubles[i].detail, words) != NULL;
+    }
+    return mentions;
+}
+
+static void test_a_stalled_receiver_delays_no_erasure_for_long(void **state) {
+    struct sim_world *world = open_aged(CROWD);
+    (void)state;
+    const uint32_t sender = begin_snapshot(world, 0);
+    const gs_public_key *other = &world->nodes[A + B - sender].keys.public_key;
+    limit_snapshot(world, 1);
+    erase(world, A, "p0");
+    sim_run(world, GS_COMPARE_IDLE_MS / 2);
+    assert_held(world, sender, "p0", GS_ERASURE_AWAITS_SNAPSHOT, C);
+    RUN_UNTIL(world, GS_COMPARE_IDLE_MS, is_removed(world, A, "p0") && is_removed(world, B, "p0"));
+    limit_snapshot(world, 0);
+    RUN_UNTIL(world, 5000, health_mentions(world, "the peer has ended the transfer"));
+    RUN_UNTIL(world, 5000, transfer(world)->link != 0);
+    assert_memory_equal(&transfer(world)->key, other, sizeof *other);
+    finish_snapshot(world, 1);
+}
+
+/* The hold is made older, instead of simulating hours. */
+static void test_a_slow_receiver_delays_no_erasure_for_ever(void **state) {
+    struct sim_world *world = open_aged(CROWD);
+    (void)state;
+    const uint32_t sender = begin_snapshot(world, 0);
+    limit_snapshot(world, 2000);
+    erase(world, sender, "p0");
+    sim_run(world, 1000);
+    world->nodes[sender].core->erasures->held[0].since_mono_ms -= GS_ERASURE_HOLD_MAX_MS - 2000;
+    RUN_UNTIL(world, 1500, is_removed(world, sender, "p0"));
+    finish_snapshot(world, 1);
+}
+
 /* --- seeded runs --- */
 
 enum { PLAYERS = 8, ACTIONS = 120 };
@@ -325,6 +575,9 @@ static void check_player(struct sim_world *world, uint32_t player, bool was_ackn
         assert_int_equal(gs_erasure_is_recorded(core, text(SIM_THING), text(id)), expected);
         assert_false(expected && cell->listed);
     }
+    for (uint32_t node = 0; expected && node < world->plan.nodes; node++) {
+        RUN_UNTIL(world, 30000, is_removed(world, node, id)); /* every hold ends */
+    }
 }
 
 static bool has_settled(struct sim_world *world) {
@@ -393,6 +646,13 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_concurrent_rollback_restores_nothing),
         WARM_AND_COLD(test_an_erasure_without_its_event_is_recorded_again),
         WARM_AND_COLD(test_a_comparison_finds_no_difference),
+        WARM_AND_COLD(test_the_removal_waits_for_a_second_region),
+        cmocka_unit_test(test_an_only_region_removes_at_once),
+        cmocka_unit_test(test_a_return_needs_no_snapshot),
+        cmocka_unit_test(test_a_snapshot_finishes_while_players_are_erased),
+        cmocka_unit_test(test_a_late_second_region_does_not_contradict_the_sender),
+        cmocka_unit_test(test_a_stalled_receiver_delays_no_erasure_for_long),
+        cmocka_unit_test(test_a_slow_receiver_delays_no_erasure_for_ever),
         cmocka_unit_test(test_seeded_runs),
     };
     if (!sim_options_read(&argc, argv)) {

@@ -58,9 +58,27 @@ static struct making make(struct sim_world *world, const struct sim_node *node, 
     return making;
 }
 
+void sim_note_removed(struct sim_node *node, const struct gs_update *update) {
+    for (uint32_t i = 0; i < update->erased_kept_count; i++) {
+        gs_write_bin(&node->removed, update->erased_kept[i].bytes, update->erased_kept[i].length);
+    }
+}
+
+bool sim_is_removed(const struct sim_node *node, struct gs_slice name) {
+    struct gs_reader reader;
+    bool is_found = false;
+    gs_reader_init(&reader, node->removed.bytes, node->removed.length);
+    reader.nodes_left = UINT32_MAX;
+    while (!is_found && reader.error == 0 && reader.at < reader.end) {
+        is_found = gs_slice_compare(gs_read_bin(&reader, GS_CORE_NAME_MAX), name) == 0;
+    }
+    return is_found;
+}
+
 void sim_rebuild(struct sim_world *world, struct sim_node *node, const struct gs_core_rebuild *rebuild) {
     struct sim_event event = {.type = SIM_REBUILD, .node = node->index, .epoch = node->epoch};
     event.number = rebuild->number;
+    event.precedes_erasure = rebuild->precedes_erasure;
     event.failed = rebuild->has_cut; /* borrowed to say so */
     gs_buffer_append(&event.bytes, rebuild->name, strlen(rebuild->name));
     if (rebuild->has_cut && gs_vector_copy(&event.vector, &rebuild->cut) != 0) {
@@ -78,7 +96,13 @@ void sim_rebuild(struct sim_world *world, struct sim_node *node, const struct gs
 
 void sim_node_rebuilt(struct sim_world *world, struct sim_node *node, const struct sim_event *event) {
     const struct making making = make(world, node, event);
+    const struct gs_slice name = gs_slice_make(event->bytes.bytes, event->bytes.length);
     struct gs_buffer state = {0};
+    struct gs_slice type, id;
+    if (node->core != NULL && gs_name_split(name, &type, &id) && gs_erasure_has(node->core, type, id) &&
+        (!event->precedes_erasure || sim_is_removed(node, name))) {
+        gs_aggregate_erase(making.aggregate);
+    }
     if (gs_aggregate_encode(making.aggregate, GS_ENCODE_FULL, &state) != 0) {
         sim_fail(world, "out of memory");
     }

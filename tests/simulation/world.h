@@ -145,6 +145,7 @@ struct sim_node {
     uint64_t unaware;             /* a set of nodes that were cut off when it was taken */
     struct gs_buffer requests;    /* requests.c: that its core holds no more */
     struct gs_buffer stage;       /* snapshot.c: the chunks of a snapshot that it has received */
+    struct gs_buffer removed;     /* verify.c: the erased aggregates whose values its store has removed */
     struct gs_buffer pending;     /* the commit on its way to the disk */
     struct gs_keep *pending_keep; /* on its way, too; owned */
     uint32_t pending_count;
@@ -264,6 +265,7 @@ struct sim_event {
     struct gs_buffer bytes;  /* owned */
     struct gs_vector vector; /* owned */
     bool failed;
+    bool precedes_erasure; /* of a rebuild */
 };
 
 struct sim_decisions {
@@ -566,6 +568,9 @@ bool sim_dies_at(struct sim_world *world, struct sim_node *node, enum sim_kill_p
 
 /* verify.c */
 void sim_rebuild(struct sim_world *world, struct sim_node *node, const struct gs_core_rebuild *rebuild);
+/* The disk keeps every value for the checks, but no rebuild gets those that the core has released for removal. */
+void sim_note_removed(struct sim_node *node, const struct gs_update *update);
+bool sim_is_removed(const struct sim_node *node, struct gs_slice name);
 
 /* cold.c */
 void sim_cold_configure(const struct sim_world *world, const struct sim_node *node, struct gs_core_config *config);

@@ -6,7 +6,6 @@
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
 #include "node/core/replica.h"
-#include "node/core/state/erasure.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -73,9 +72,6 @@ bool gs_answer_confirms_snapshot(const struct gs_core *core, const struct gs_com
 
 int gs_answer_root(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
     struct gs_attestation attestation;
-    if (gs_answer_confirms_snapshot(core, c) && !gs_erasures_are_within(core, &c->cut)) {
-        return gs_comparison_fail(core, c, GS_COMPARE_BUSY, "an aggregate was erased after the snapshot", update);
-    }
     int error = gs_digest_attest(core, &c->tree, &c->cut, &attestation);
     if (error != 0) {
         return error;

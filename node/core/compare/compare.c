@@ -12,6 +12,7 @@
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/giving.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/erasure.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -147,15 +148,34 @@ struct beyond {
     uint32_t rebuilds_max;
 };
 
+/* True if the session gives or confirms a snapshot in which the aggregate is not erased, whatever happens later. */
+static bool precedes_erasure(const struct gs_core *core, const struct gs_comparison *c, const struct gs_cell *cell) {
+    return (c->giving != NULL || gs_answer_confirms_snapshot(core, c)) && cell != NULL &&
+           !gs_erasure_is_in_tree(core, cell, &c->tree);
+}
+
 static int rebuild_beyond(void *context, struct gs_cell *cell) {
     struct beyond *beyond = context;
+    if (cell->erased != beyond->comparison->rebuilds_erased ||
+        (cell->erased && !precedes_erasure(beyond->core, beyond->comparison, cell))) {
+        return 0;
+    }
     if (beyond->comparison->rebuilding >= beyond->rebuilds_max) {
         return GS_EOVERLOADED;
     }
     return gs_compares_rebuild(beyond->core, beyond->comparison, GS_REBUILD_CUT, 0, cell->entry.key, beyond->update);
 }
 
+/* Erased aggregates come last, because only a tree that is otherwise at the cut shows which were erased after it. */
 static int at_cut(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
+    if (!c->rebuilds_erased && gs_erasures_exist(core) && gs_answer_confirms_snapshot(core, c)) {
+        struct beyond beyond = {.core = core, .comparison = c, .update = update, .rebuilds_max = AT_SNAPSHOT_MAX};
+        c->rebuilds_erased = true;
+        const int error = gs_digest_visit_beyond(core, &c->cut, rebuild_beyond, &beyond);
+        if (error != 0 || c->rebuilding > 0) {
+            return error;
+        }
+    }
     c->stage = GS_COMPARING_OPEN;
     return c->verify != NULL ? gs_verify_at_cut(core, c, update) : gs_answer_root(core, c, update);
 }
@@ -164,6 +184,9 @@ int gs_comparison_cut(struct gs_core *core, struct gs_comparison *comparison, st
     struct beyond beyond = {
         .core = core, .comparison = comparison, .update = update, .rebuilds_max = GS_COMPARE_BEYOND_MAX};
     if (gs_answer_confirms_snapshot(core, comparison)) {
+        if (!gs_erasures_are_recorded(core)) {
+            return GS_EOVERLOADED; /* nothing shows on which side of the cut such an erasure lies */
+        }
         const bool has_cut = gs_vector_covers(&comparison->vector, &comparison->theirs);
         beyond.rebuilds_max = has_cut ? AT_SNAPSHOT_MAX : BEFORE_SNAPSHOT_MAX;
         if (has_cut && !needs_pin(core)) {
@@ -214,6 +237,11 @@ static uint64_t find_unchanged_version(struct gs_core *core, const struct gs_com
     return is_unchanged ? cell->version : 0;
 }
 
+static struct gs_cell *find_cell(const struct gs_core *core, struct gs_slice name) {
+    struct gs_slice type, id;
+    return gs_name_split(name, &type, &id) ? gs_cell_find(core, type, id) : NULL;
+}
+
 int gs_compares_ask_slot(struct gs_core *core, struct gs_comparison *comparison, struct gs_rebuild_slot *slot,
                          struct gs_update *update) {
     struct gs_compares *compares = core->compares;
@@ -224,6 +252,9 @@ int gs_compares_ask_slot(struct gs_core *core, struct gs_comparison *comparison,
     memcpy(rebuild.like.key, gs_digest_flushed_tree(core)->key, sizeof rebuild.like.key);
     rebuild.number = ++compares->rebuild_numbers * GS_REBUILDS_MAX + (uint64_t)(slot - compares->slots);
     memcpy(rebuild.name, slot->name, sizeof rebuild.name);
+    rebuild.precedes_erasure =
+        (rebuild.is_leaf || slot->use == GS_REBUILD_GIVE) &&
+        precedes_erasure(core, comparison, find_cell(core, gs_slice_make(slot->name, strlen(slot->name))));
     if (slot->use == GS_REBUILD_GIVE) {
         rebuild.kept_version = find_unchanged_version(core, comparison, slot->name);
     }
@@ -261,11 +292,6 @@ int gs_rebuilt_hash(const struct gs_comparison *c, struct gs_slice name, struct 
     return error;
 }
 
-static struct gs_cell *find_cell(const struct gs_core *core, struct gs_slice name) {
-    struct gs_slice type, id;
-    return gs_name_split(name, &type, &id) ? gs_cell_find(core, type, id) : NULL;
-}
-
 static int rebuilt_leaf(struct gs_core *core, struct gs_comparison *c, struct gs_slice name,
                         const struct gs_core_event *event) {
     gs_digest_path path = gs_digest_path_of(c->tree.key, name);
@@ -284,6 +310,9 @@ static int rebuilt_leaf(struct gs_core *core, struct gs_comparison *c, struct gs
     }
     c->rebuild_error = error != 0 ? error : c->rebuild_error;
     const struct gs_cell *cell = error == 0 ? find_cell(core, name) : NULL;
+    if (cell != NULL && cell->erased && precedes_erasure(core, c, cell) && gs_erasure_is_leaf(core, cell, &hash)) {
+        c->rebuild_error = GS_EERASED; /* its values are gone, and a different root would discredit the sender */
+    }
     return cell == NULL ? 0 : gs_digest_tree_set(&c->tree, &path, cell->entry.key, &hash);
 }
 

@@ -62,8 +62,9 @@ struct gs_comparison {
     struct gs_vector vector; /* ours, of the tree */
     struct gs_vector theirs;
     struct gs_vector cut;
-    uint32_t rebuilding; /* rebuilds asked for and not yet back */
-    int rebuild_error;   /* of one of them */
+    uint32_t rebuilding;  /* rebuilds asked for and not yet back */
+    int rebuild_error;    /* of one of them */
+    bool rebuilds_erased; /* the other aggregates are at the cut */
     uint64_t deadline_mono_ms;
     struct gs_giving *giving; /* we give a snapshot, and this is not a comparison at all; owned */
     struct gs_verify *verify; /* asker: what is done with it, borrowed. NULL: we answer */

@@ -378,9 +378,9 @@ static uint64_t first_beyond(const struct gs_core *core, const struct gs_vector 
     return first;
 }
 
-/* Of a cold one nobody knows: it may be. */
+/* Of a cold or erased one nobody knows: it may be. */
 static bool is_beyond(const struct gs_cell *cell, const struct gs_vector *cut) {
-    if (cell->aggregate == NULL) {
+    if (cell->aggregate == NULL || cell->erased) {
         return true;
     }
     const struct gs_context *context = gs_aggregate_context(cell->aggregate);

@@ -170,7 +170,7 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
     keep->count++;
     state->keeps_previous = cell->kept_position > 0 && cell->kept_position <= core->keep->pinned_position &&
                             core->keep->pinned_position < state->position;
-    state->keeps_previous = state->keeps_previous || gs_rewinding_pins(core, cell);
+    state->keeps_previous = state->keeps_previous || cell->erased || gs_rewinding_pins(core, cell);
     /* The last size saves growing the buffer step by step. */
     (void)gs_buffer_reserve(&state->state, cell->warm->kept_bytes + cell->warm->kept_bytes / 16);
     state->state.length = 0;

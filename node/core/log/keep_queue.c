@@ -72,7 +72,9 @@ int gs_keep_renew_marks(struct gs_core *core, struct gs_cell *cell) {
 }
 
 void gs_keep_pin(struct gs_core *core, uint64_t position) {
-    core->keep->pinned_position = position;
+    if (position == 0 || core->keep->pinned_position == 0) {
+        core->keep->pinned_position = position;
+    }
 }
 
 void gs_keep_close(struct gs_core *core) {

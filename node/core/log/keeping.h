@@ -49,7 +49,8 @@ int gs_keep_renew_marks(struct gs_core *core, struct gs_cell *cell);
  * log would not repeat the repair. */
 void gs_keep_flush(struct gs_core *core);
 /* While a log position is pinned, a checkpoint does not replace an aggregate's last stored state up to that position,
- * so a rebuild at that position replays few events. A new position replaces the previous one, and 0 pins none. */
+ * so a rebuild at that position replays few events. Nor does retention remove events that only a later state covers.
+ * The first position stays pinned until a call with 0. */
 void gs_keep_pin(struct gs_core *core, uint64_t position);
 /* Queues an aggregate for an early checkpoint if it has many events since its last one, which speeds up history reads.
  * Call directly after a commit that changes the aggregate was prepared for the store. */

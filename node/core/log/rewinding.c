@@ -1,9 +1,11 @@
 #include "node/core/log/rewinding.h"
+#include "node/core/log/base.h"
 #include "node/core/log/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/erasure.h"
 #include "node/core/state/foreign.h"
 #include "node/core/state/idempotency.h"
 #include "node/model/retention.h"
@@ -31,6 +33,11 @@ static uint32_t count_other_members(const struct gs_core *core) {
 static bool limits_retention(const struct gs_core *core) {
     return core->config.retention != NULL && gs_retention_is_bounded(core->config.retention) &&
            count_other_members(core) >= 2;
+}
+
+/* Otherwise no suspension is possible, or the store can replay its whole log after one. */
+static bool is_needed(const struct gs_core *core) {
+    return gs_base_matters(core) && count_other_members(core) >= 2;
 }
 
 static bool is_ours(const struct gs_core *core, const struct gs_origin_state *origin) {
@@ -129,7 +136,12 @@ bool gs_rewinding_needs_checkpoint(const struct gs_core *core) {
     const bool is_behind = rewinding->stored.position < rewinding->wanted_position ||
                            rewinding->stored.low < rewinding->wanted_low ||
                            (rewinding->stored.position > 0 && !rewinding->stored.is_attested);
-    return is_behind && (rewinding->is_confirmed || rewinding->candidate.position == 0) && limits_retention(core);
+    return is_behind && (rewinding->is_confirmed || rewinding->candidate.position == 0) &&
+           (limits_retention(core) || (gs_erasures_are_held(core) && is_needed(core)));
+}
+
+bool gs_rewinding_precedes(const struct gs_core *core, const struct gs_cell *cell) {
+    return core->keep->rewinding.stored.position < cell->kept_position && is_needed(core);
 }
 
 static bool has_entered_next_period(const struct gs_core *core, const struct gs_cell *cell) {

@@ -34,8 +34,10 @@ void gs_rewinding_note_journals(struct gs_core *core);
 
 /* Checks what the other regions have. Call it in each step, before a checkpoint is considered. */
 void gs_rewinding_review(struct gs_core *core);
-/* True if retention waits for a rewind point that the next checkpoint would store or provide. */
+/* True if retention or an erasure waits for a rewind point that the next checkpoint would store or provide. */
 bool gs_rewinding_needs_checkpoint(const struct gs_core *core);
+/* True if a return from a suspension would need an earlier state of the aggregate than its last stored one. */
+bool gs_rewinding_precedes(const struct gs_core *core, const struct gs_cell *cell);
 /* True if the aggregate's new state must not replace its last stored one. While no other region receives this region's
  * events, the states of the rewind point stay, so that a return need not rebuild them. With retention, one state also
  * stays for each third of the retention period. Old events would otherwise be covered only by the newest state, which

@@ -87,6 +87,10 @@ int gs_truncate_consider(struct gs_core *core, struct gs_update *update) {
     gs_judging_retention(core, &request->retention);
     truncation->retention = &request->retention;
     gs_rewinding_limit(core, truncation);
+    const uint64_t pinned = core->keep->pinned_position;
+    if (pinned > 0 && (truncation->rewind_position == 0 || pinned < truncation->rewind_position)) {
+        truncation->rewind_position = pinned;
+    }
     truncation->now_ms = gs_removal_time_ms(core);
     truncation->scope = gs_core_scope(core);
     truncation->turn = core->truncation->turn++;

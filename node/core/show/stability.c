@@ -5,11 +5,13 @@
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
+#include "node/core/peers/acting.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
 #include "node/core/show/show.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/erasure.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -94,6 +96,19 @@ static int look_at_keys(struct explanation *all) {
     return error;
 }
 
+static void look_at_erasure(const struct gs_core *core, const struct gs_cell *cell,
+                            struct gs_stability_result *result) {
+    gs_public_key receiver;
+    result->erasure_wait = gs_erasure_awaits(core, cell, &receiver);
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        if (result->erasure_wait == GS_ERASURE_AWAITS_REGION ? gs_acting_counts(core, trusted)
+                                                             : memcmp(&trusted->key, &receiver, sizeof receiver) == 0) {
+            memcpy(result->holders[result->holder_count++].region.text, trusted->region, sizeof trusted->region);
+        }
+    }
+}
+
 int gs_stability_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_STABILITY);
     const struct gs_read_key *key = &command->request.stability.key;
@@ -121,6 +136,9 @@ int gs_stability_command(struct gs_core *core, struct gs_command *command, struc
     };
     int error = result->holders != NULL ? look_at_origins(&all) : GS_ENOMEM;
     error = error != 0 ? error : look_at_keys(&all);
+    if (error == 0 && cell->erased) {
+        look_at_erasure(core, cell, result);
+    }
     command->error = error != 0 ? error : all.report.error;
     /* It speaks of what may not be stored yet, and nobody sees that before it is. */
     return gs_group_answer(core, command, command->error == 0 ? cell->last_group : 0, update);

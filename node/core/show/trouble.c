@@ -26,6 +26,7 @@
 #include "node/core/receive/untrusted.h"
 #include "node/core/replica.h"
 #include "node/core/show/trouble_text.h"
+#include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/left_behind.h"
 
 #include <sodium.h>
@@ -242,6 +243,16 @@ static void add_clock(struct list *list) {
     }
 }
 
+/* Replaces the texts of a condition that a snapshot would end, once an attempt to load one has failed. */
+static void explain_snapshot(const struct gs_core *core, struct gs_trouble *trouble) {
+    const char *error = gs_bootstrap_is_active(core) ? gs_bootstrap_report(core).last_error : "";
+    if (trouble != NULL && error[0] != '\0') {
+        DETAIL(trouble, "this region is loading a snapshot, and an attempt has failed: %s", error);
+        REMEDY(trouble, "the region tries each peer in turn, and GET /sync shows its progress; if there is none, see "
+                        "docs/runbook.md, \"A region needs a snapshot\"");
+    }
+}
+
 static void add_left_behind(struct list *list) {
     struct gs_trouble *trouble = gs_left_behind_is_stale(list->core) ? add(list, "left_behind", "") : NULL;
     if (trouble == NULL) {
@@ -262,6 +273,7 @@ static void add_left_behind(struct list *list) {
                "docs/runbook.md, \"A region needs a snapshot\"",
                awaited->region);
     }
+    explain_snapshot(list->core, trouble);
 }
 
 static void add_catching_up(struct list *list) {
@@ -281,6 +293,7 @@ static void add_catching_up(struct list *list) {
     }
     const enum gs_doubt doubt = trouble != NULL ? gs_catch_up_needs_peer(list->core) : GS_DOUBT_NONE;
     if (doubt == GS_DOUBT_NONE) {
+        explain_snapshot(list->core, trouble);
         return;
     }
     const bool is_confirmable = list->core->mode.waiting_for_peers || gs_confirm_awaited(list->core) != NULL;

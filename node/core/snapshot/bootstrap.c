@@ -284,8 +284,12 @@ static int take_end(struct gs_core *core, enum gs_snapshot_end end, struct gs_up
     if (end == GS_SNAPSHOT_LARGE && bootstrap->question == GS_SNAPSHOT_WANT) {
         return take_large(bootstrap);
     }
+    const char *busy =
+        bootstrap->phase == GS_BOOTSTRAP_ASKING
+            ? "the peer has no capacity for another snapshot, or is not up to date itself"
+            : "the peer has ended the transfer, which was idle or needed a state that an erasure has removed";
     return end == GS_SNAPSHOT_LARGE  ? give_up(core, "the recovery metadata is too large for a snapshot", update)
-           : end == GS_SNAPSHOT_BUSY ? fail(core, "the peer has no capacity for another snapshot", 2000)
+           : end == GS_SNAPSHOT_BUSY ? fail(core, busy, 2000)
                                      : fail(core, "the peer cannot read its log", 2000);
 }
 
@@ -541,10 +545,15 @@ static int look_for_sender(struct gs_core *core, struct gs_update *update) {
     if (core->mono_ms < bootstrap->retry_mono_ms) {
         return 0;
     }
+    uint32_t next = 0; /* the peers take turns, beginning after the sender that has failed */
     for (uint32_t i = 0; i < core->peers.count; i++) {
-        heard += core->peers.list[i].heard ? 1 : 0;
-        if (is_useful(core, &core->peers.list[i])) {
-            return begin_with(core, &core->peers.list[i], update);
+        next = memcmp(&core->peers.list[i].key, &bootstrap->key, sizeof bootstrap->key) == 0 ? i + 1 : next;
+    }
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        const struct gs_peer_state *peer = &core->peers.list[(next + i) % core->peers.count];
+        heard += peer->heard ? 1 : 0;
+        if (is_useful(core, peer)) {
+            return begin_with(core, peer, update);
         }
     }
     const int error = heard > 0 ? give_up(core, "no remaining peer can provide a snapshot", update) : 0;

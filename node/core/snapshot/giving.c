@@ -292,7 +292,7 @@ static int answer_next(struct gs_core *core, struct gs_comparison *c, struct gs_
     return error;
 }
 
-/* True if the aggregate was erased after the tree was taken, so that its state in the snapshot cannot be rebuilt. */
+/* True if the aggregate was erased after the tree was taken, and its state in the snapshot is no longer held. */
 static bool is_erased_since(const struct gs_core *core, const struct gs_comparison *c, struct gs_slice name,
                             struct gs_slice rebuilt) {
     struct gs_slice type;

@@ -48,6 +48,10 @@ bool gs_erasures_exist(const struct gs_core *core) {
     return core->erasures->all.count > 0;
 }
 
+bool gs_erasures_are_held(const struct gs_core *core) {
+    return core->erasures->held_count > 0;
+}
+
 bool gs_erasures_need_checkpoint(const struct gs_core *core) {
     return core->erasures->unkept.count > 0;
 }

@@ -16,10 +16,20 @@
 
 enum { LOOKUPS_MAX = 4096 };
 
-bool gs_erasure_is_recorded(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+static const struct gs_cell *find_record(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     char record_id[GS_ERASURE_ID_SIZE];
-    const struct gs_cell *record = gs_cell_find(core, gs_slice_make(GS_ERASURE_TYPE, sizeof GS_ERASURE_TYPE - 1),
-                                                gs_erasure_id(type, id, record_id));
+    return gs_cell_find(core, gs_slice_make(GS_ERASURE_TYPE, sizeof GS_ERASURE_TYPE - 1),
+                        gs_erasure_id(type, id, record_id));
+}
+
+bool gs_erasure_is_in_tree(const struct gs_core *core, const struct gs_cell *cell, const struct gs_digest_tree *tree) {
+    const struct gs_cell *record = cell->erased ? find_record(core, gs_cell_type(cell), gs_cell_id(cell)) : NULL;
+    const gs_digest_path path = record != NULL ? gs_digest_path_of(tree->key, record->entry.key) : (gs_digest_path){0};
+    return record != NULL && gs_digest_tree_find(tree, &path, &(struct gs_digest_leaf){0});
+}
+
+bool gs_erasure_is_recorded(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    const struct gs_cell *record = find_record(core, type, id);
     return record != NULL && (record->listed || gs_core_is_foreign(core, type, id)) && gs_erasure_has(core, type, id);
 }
 
@@ -101,20 +111,41 @@ int gs_erasure_follow_record(struct gs_core *core, struct gs_cell *cell) {
     return is_foreign ? request_checkpoint(core, cell) : error;
 }
 
-int gs_erasure_restore(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf) {
+bool gs_erasure_is_leaf(const struct gs_core *core, const struct gs_cell *cell, const gs_hash *leaf) {
     struct gs_aggregate *erased = gs_aggregate_new(NULL);
     gs_hash expected;
-    if (erased == NULL) {
-        return GS_ENOMEM;
-    }
     gs_aggregate_erase(erased);
     int error = gs_digest_leaf_of(gs_digest_flushed_tree(core), cell->entry.key, erased, &expected);
     gs_aggregate_free(erased);
-    return error == 0 && memcmp(&expected, leaf, sizeof expected) == 0 ? mark(core, cell) : error;
+    return error == 0 && memcmp(&expected, leaf, sizeof expected) == 0;
+}
+
+int gs_erasure_restore(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf) {
+    return gs_erasure_is_leaf(core, cell, leaf) ? mark(core, cell) : 0;
 }
 
 int gs_erasure_kept(struct gs_core *core, struct gs_cell *cell) {
-    return cell->behind ? 0 : push(&core->erasures->kept, cell);
+    struct gs_erasures *erasures = core->erasures;
+    struct gs_held_erasure held = {.cell = cell, .since_mono_ms = core->mono_ms};
+    if (cell->behind) {
+        return 0;
+    }
+    (void)gs_array_reserve((void **)&erasures->held, &erasures->held_capacity, erasures->held_count, sizeof held);
+    const int error = erasures->has_vector ? 0 : gs_vector_copy(&held.vector, &core->origins.applied);
+    erasures->has_vector = true;
+    erasures->held[erasures->held_count++] = held;
+    return error;
+}
+
+enum gs_erasure_wait gs_erasure_awaits(const struct gs_core *core, const struct gs_cell *cell,
+                                       gs_public_key *ret_receiver) {
+    const struct gs_erasures *erasures = core->erasures;
+    bool is_held = cell->behind; /* it is about to be */
+    for (uint32_t i = 0; !is_held && i < erasures->held_count; i++) {
+        is_held = erasures->held[i].cell == cell;
+    }
+    *ret_receiver = erasures->receiver;
+    return is_held ? erasures->wait : GS_ERASURE_AWAITS_NOTHING;
 }
 
 static int report(struct gs_slice **names, uint32_t *count, uint32_t *capacity, struct gs_slice name) {
@@ -123,6 +154,10 @@ static int report(struct gs_slice **names, uint32_t *count, uint32_t *capacity, 
     }
     (*names)[(*count)++] = name;
     return 0;
+}
+
+int gs_erasure_report_removable(struct gs_update *update, struct gs_slice name) {
+    return report(&update->erased_kept, &update->erased_kept_count, &update->erased_kept_capacity, name);
 }
 
 /* A volatile aggregate is deleted under its present stamp. States of other regions are no longer accepted. */
@@ -164,7 +199,7 @@ static int report_foreign(struct gs_core *core, struct gs_update *update) {
         error = report(&update->erased, &update->erased_count, &update->erased_capacity, name);
     }
     while (error == 0 && gs_foreign_erasures_take_removable(core, &name)) {
-        error = report(&update->erased_kept, &update->erased_kept_count, &update->erased_kept_capacity, name);
+        error = gs_erasure_report_removable(update, name);
     }
     return error;
 }
@@ -180,10 +215,6 @@ int gs_erasures_step(struct gs_core *core, struct gs_update *update) {
         error = report(&update->erased, &update->erased_count, &update->erased_capacity, cell->entry.key);
         error = error != 0 ? error : delete_volatile(core, cell, update);
     }
-    while (error == 0 && erasures->kept.count > 0) {
-        error = report(&update->erased_kept, &update->erased_kept_count, &update->erased_kept_capacity,
-                       erasures->kept.cells[--erasures->kept.count]->entry.key);
-    }
     return error == 0 && core->config.is_successor ? report_foreign(core, update) : error;
 }
 
@@ -191,7 +222,10 @@ void gs_erasures_close(struct gs_core *core) {
     struct gs_erasures *erasures = core->erasures;
     free(erasures->all.cells);
     free(erasures->unkept.cells);
-    free(erasures->kept.cells);
+    for (uint32_t i = 0; i < erasures->held_count; i++) {
+        gs_vector_close(&erasures->held[i].vector);
+    }
+    free(erasures->held);
     free(erasures->cut);
     gs_foreign_erasures_close(core);
     gs_vector_close(&erasures->horizon);

@@ -44,17 +44,29 @@ struct gs_expiries {
     struct gs_buffer list; /* owned: the sorted entries of both stored lists (expiry_list.c) */
 };
 
+struct gs_held_erasure {
+    const struct gs_cell *cell;
+    uint64_t since_mono_ms;
+    /* An owned vector that includes the erasure. It is empty if that of an earlier entry from the same step does. */
+    struct gs_vector vector;
+};
+
 /* The erased aggregates, and the work that remains to be done for them (erasure.h). */
 struct gs_erasures {
     struct gs_erased_cells all;    /* all erased aggregates, without duplicates */
     struct gs_erased_cells unkept; /* the erased aggregates that the next checkpoint must include */
-    struct gs_erased_cells kept;   /* the erased aggregates whose checkpoint is yet to be reported to the runtime */
     uint32_t reported;             /* the number of aggregates in `all` that were reported to the runtime */
     uint32_t recorded;             /* the number of aggregates in `all` that are known to have a gs.erase event */
     uint32_t awaited;              /* 1 + the index in `all` of the aggregate whose gs.erase event is awaited */
     uint64_t repeat_mono_ms;       /* when this node writes the missing gs.erase events itself */
     /* An owned version vector that includes the gs.erase events of the first `recorded` aggregates in `all`. */
     struct gs_vector horizon;
+    struct gs_held_erasure *held; /* owned: the checkpointed aggregates whose removal waits, oldest first */
+    uint32_t held_count, held_capacity;
+    enum gs_erasure_wait wait; /* what the oldest one waits for */
+    gs_public_key receiver;    /* the peer that loads the awaited snapshot */
+    uint64_t review_mono_ms;
+    bool has_vector;  /* this step has added an entry */
     bool has_started; /* the erasures found at startup have been reported to the runtime */
     /* The erasures that were removed from the log when a fork was resolved. The array is owned, and the metadata files
      * with the removed records bound its size. */

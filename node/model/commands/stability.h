@@ -1,5 +1,5 @@
-/* GS_COMMAND_STABILITY: reports which regions delay the compaction of one aggregate. GS_ENOTFOUND if the aggregate was
- * never written. */
+/* GS_COMMAND_STABILITY: reports which regions delay the compaction of one aggregate, or the removal of an erased
+ * one. GS_ENOTFOUND if the aggregate was never written. */
 #ifndef GS_NODE_MODEL_COMMANDS_STABILITY_H
 #define GS_NODE_MODEL_COMMANDS_STABILITY_H
 
@@ -19,11 +19,14 @@ struct gs_stability_holder {
     struct gs_named_vector needed, shown;
 };
 
+enum gs_erasure_wait { GS_ERASURE_AWAITS_NOTHING, GS_ERASURE_AWAITS_REGION, GS_ERASURE_AWAITS_SNAPSHOT };
+
 struct gs_stability_result {
     struct gs_read_key key; /* the key from the request */
     struct gs_named_vector vector;
     struct gs_stability_holder *holders;
     uint32_t holder_count;
+    enum gs_erasure_wait erasure_wait; /* the holders of an erased aggregate have only a `region` */
     bool is_compacted;
     uint64_t undecided_forks;
 };

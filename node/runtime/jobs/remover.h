@@ -1,7 +1,7 @@
 /* The background job that removes the values of erased aggregates from the store and from Redis.
  *
- * The job begins with an aggregate when a stored checkpoint has its erased state, because no recovery needs the older
- * values from then on. It takes up to 32 aggregates through these stages together:
+ * The job begins with an aggregate when a stored checkpoint has its erased state, and the core no longer holds the
+ * older values (node/core/state/erasure.h). It takes up to 32 aggregates through these stages together:
  *
  *   1. It deletes their older states and their rows in the reporting tables. Those states could not be verified against
  *      a log without the values, so they are deleted first.

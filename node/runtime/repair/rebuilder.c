@@ -79,6 +79,7 @@ static void rebuild_one(struct gs_rebuilder *rebuilder, const struct gs_past *pa
     if (job->rebuild.has_cut) {
         point.kind = GS_POINT_CUT;
         point.cut = &job->rebuild.cut;
+        point.precedes_erasure = job->rebuild.precedes_erasure;
     }
     if (job->rebuild.from_log) {
         point.verify = verify;
@@ -97,19 +98,27 @@ static void rebuild_one(struct gs_rebuilder *rebuilder, const struct gs_past *pa
     gs_past_state_close(&state);
 }
 
-/* Works with one reader for at most READER_MS and one more job. Returns the next job. */
+/* Works with one reader for at most READER_MS and one more job. Returns the next job. The cached records either
+ * hide erased aggregates or do not, so the jobs must agree on that. */
 static struct job *work_from(struct gs_rebuilder *rebuilder, struct job *job) {
     struct gs_past_records *records = calloc(1, sizeof *records);
     struct gs_past past = {.records = records}; /* without, it takes longer */
     int error = gs_history_borrow_for_job(rebuilder->history, true, &past.reader);
     const uint64_t end_ms = gs_mono_ms() + READER_MS;
-    for (const struct job *first = job; job != NULL && (job == first || gs_mono_ms() < end_ms); job = job->next) {
+    const struct job *first = job;
+    if (past.reader != NULL && first->rebuild.precedes_erasure) {
+        past.reader->erased = NULL;
+    }
+    for (; job != NULL && job->rebuild.precedes_erasure == first->rebuild.precedes_erasure &&
+           (job == first || gs_mono_ms() < end_ms);
+         job = job->next) {
         job->error = job->error != 0 ? job->error : error;
         if (job->error == 0) {
             rebuild_one(rebuilder, &past, job);
         }
     }
     if (past.reader != NULL) {
+        past.reader->erased = gs_history_pool_erased(rebuilder->history);
         gs_history_return_from_job(rebuilder->history, past.reader);
     }
     if (records != NULL) {

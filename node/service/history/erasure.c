@@ -139,6 +139,19 @@ int gs_handle_erase_state(struct gs_request *request, struct gs_response *respon
 
 /* --- GET /state/{type}/{id}/erase --- */
 
+/* The core has no entry for a foreign aggregate, whose removal waits for nothing. */
+static void write_wait(const struct gs_command *command, struct gs_buffer *out) {
+    const struct gs_stability_result *result = &command->result.stability;
+    if (command->error == 0 && result->erasure_wait != GS_ERASURE_AWAITS_NOTHING) {
+        gs_json_text(out, "waitsFor", result->erasure_wait == GS_ERASURE_AWAITS_REGION ? "second_region" : "snapshot");
+        gs_json_array(out, "awaitedRegions");
+        for (uint32_t i = 0; i < result->holder_count; i++) {
+            gs_json_text(out, NULL, result->holders[i].region.text);
+        }
+        gs_json_end_array(out);
+    }
+}
+
 /* A disk step. Completion is read first, so that a completed erasure never has a count from before it. */
 static int answer_progress(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice type = request->target.segments[1];
@@ -160,6 +173,9 @@ static int answer_progress(struct gs_request *request, struct gs_response *respo
     error = begin_response(request, response, fault);
     gs_json_text(&response->body, "region", request->service->region);
     gs_json_text(&response->body, "status", complete ? "completed" : "running");
+    if (!complete) {
+        write_wait(*(struct gs_command **)request->state, &response->body);
+    }
     gs_json_uint(&response->body, "eventsLeftOnDisk", left);
     gs_json_end_object(&response->body);
     return error;
@@ -168,6 +184,15 @@ static int answer_progress(struct gs_request *request, struct gs_response *respo
 static int await_progress(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     (void)response, (void)fault;
     return gs_await_look(request, answer_progress);
+}
+
+static int await_hold(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_STABILITY);
+    (void)response, (void)fault;
+    *(struct gs_command **)gs_step_state(request, sizeof(struct gs_command *), NULL) = command;
+    command->request.stability.key = (struct gs_read_key){.aggregate_type = request->target.segments[1],
+                                                          .aggregate_id = request->target.segments[2]};
+    return gs_await_command(request, command, await_progress);
 }
 
 int gs_handle_get_erasure(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -179,7 +204,7 @@ int gs_handle_get_erasure(struct gs_request *request, struct gs_response *respon
         error = gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "this region has received no erasure of %.*s/%.*s",
                                (int)type.length, (const char *)type.bytes, (int)id.length, (const char *)id.bytes);
     }
-    return error != 0 ? error : await_record(request, await_progress);
+    return error != 0 ? error : await_record(request, await_hold);
 }
 
 /* --- GET /erasures --- */

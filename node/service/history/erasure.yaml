@@ -142,6 +142,14 @@ ErasureProgress:
       description: >-
         `completed` when this region has removed from its disk everything that it can remove. The status returns to
         `running` for a moment if a concurrent write arrives later.
+    waitsFor:
+      type: string
+      enum: [second_region, snapshot]
+      description: >-
+        Present while the removal is postponed. With `second_region`, one of `awaitedRegions` must first receive the
+        erasure and this region's writes around it. With `snapshot`, that region is loading a snapshot that may precede
+        the erasure.
+    awaitedRegions: {type: array, description: "Present with `waitsFor`.", items: {$ref: "#/components/schemas/Region"}}
     eventsLeftOnDisk:
       allOf: [{$ref: "#/components/schemas/Count"}]
       description: >-

@@ -148,7 +148,15 @@ class Regions(Case):
             self.post(eu, {"events": [named("stays", i) for i in range(300)]})  # a checkpoint stores the ledger
             cluster.network.cut(EU, US)
             self.erase(eu)
-            self.wait_completed(eu)
+            wait_for(lambda: str(self.status(eu)), lambda: self.status(eu).get("awaitedRegions") == [US])
+            eu.kill()
+            eu.start()
+            status = wait_for("the hold continues", lambda: "waitsFor" in (found := self.status(eu)) and found)
+            self.assertEqual((status["status"], status["waitsFor"]), ("running", "second_region"))
+            self.assertIn("gone", marks_in_files(eu))
+            for path in ("/state/hero", "/events?limit=1000", "/events/hero/gone", "/conflicts",
+                         "/state/hero/gone?atVersion=1", "/state/hero/gone/export"):
+                self.assertNotIn(mark("gone").encode(), eu.call("GET", path).body, path)
             self.post(us, named("gone", 2000))
             cluster.network.heal()
             cluster.wait_converged(PATIENCE)

@@ -573,22 +573,22 @@ class Return(ReturnCase):
         wait_for_progress("the checkpoint", lambda: self.sql(server, f"SELECT 1 FROM checkpoints WHERE low >= {last}"))
 
     def return_twice_with_retention(self, server: Optional[Postgres]) -> None:
-        """History, a backlog and the search outlast the returns. In the second, the checkpoint has lost writes.
-
-        The erasure comes last, because a region cannot go back to a checkpoint that precedes an erasure."""
+        """History, a backlog and the search outlast the returns. In the second, the checkpoint has lost writes,
+        and an erasure that no other region has."""
         self.start_with_retention(server.create("ap-south") if server else None, "wallet=365d,*=1s")
         put_schema(self.ap, "person", {"personal": True})
         succeed(self.ap.call("PUT", "/subscriptions/pay", {"types": ["wallet"]}))
         paid = [post(self.ap, event("wallet/ada", increment("/gems"))) for _ in range(5)]
         lost: list[str] = []
         for rounds in (1, 2):
-            post(self.ap, event(f"person/p{rounds}", assign("/name", "Bob")))
+            post(self.ap, event(f"person/p{rounds}", assign("/name", "MARK-bob")))
             self.bring_home()
             lost += self.lose_writes()
             post(self.ap, event("box/ada", append("a")))
             letters = entries(self.ap, "/log")["entries"]
             if rounds == 2:
                 lost.append(post(self.ap, event("person/p2", assign("/mail", "MARK-bob"))))
+                succeed(self.ap.call("POST", "/state/person/p1/erase", {"reason": "on request"}))
             retried = event("stats/retried", increment("/n")), f"key-{rounds}"
             post(self.ap, *retried)
             if rounds == 2:

@@ -98,8 +98,8 @@ export type Erasure = { aggregateType: Name; aggregateId: Name; reason: string; 
     needsAllShards?: boolean };
 export type ErasureList = { items: Erasure[]; next: string | null };
 export type ErasureProgress = { aggregateType: Name; aggregateId: Name; reason?: string; erasedBy?: string;
-    erasedAt?: Time; region: Region; needsAllShards?: boolean; status: "running" | "completed"; eventsLeftOnDisk: Count
-    };
+    erasedAt?: Time; region: Region; needsAllShards?: boolean; status: "running" | "completed";
+    waitsFor?: "second_region" | "snapshot"; awaitedRegions?: Region[]; eventsLeftOnDisk: Count };
 export type Event = { eventId: string; aggregateType: Name; aggregateId: Name; eventType: Name; version: Count;
     vectorClock: VectorClock; region: Region; seq: Count; timestamp: Time; actor: string; ops: Ops; data: Free;
     metadata?: Free; once?: ChangeName; alreadyApplied?: AlreadyApplied; unchanged?: boolean };
