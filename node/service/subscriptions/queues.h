@@ -69,14 +69,15 @@ int gs_queues_remove(struct gs_queue_call *call, bool forget);
 /* Writes to call->out a JSON list of this region's subscriptions that the token may read. call->name is unused. */
 int gs_queues_list(struct gs_queue_call *call);
 
-/* A worker's request for events. Zero-initialize it, set `limit` and optionally `has_left` and `context`, and pass the
- * same struct to each gs_queues_take for that request. */
+/* A worker's request for events. Zero-initialize it, set `limit`, `arrived_ms` and optionally `has_left` and `context`,
+ * and pass the same struct to each gs_queues_take for that request. */
 struct gs_queue_take {
     uint32_t limit; /* 1 to GS_QUEUE_TAKE_MAX */
     /* Returns true if the worker has disconnected, in which case no events are leased. It is called just before
      * leasing. May be NULL. */
     bool (*has_left)(void *context);
     void *context;
+    uint64_t arrived_ms; /* the monotonic time at which the request arrived */
 
     /* gs_queues_take sets the following members on each call. */
     uint32_t count;   /* the number of leased events */
@@ -89,9 +90,9 @@ struct gs_queue_take {
 /* Makes one attempt to lease events, without waiting for new ones. Replaces the contents of call->out. */
 int gs_queues_take(struct gs_queue_call *call, struct gs_queue_take *take);
 
-/* Acknowledges the events of a lease, except those in `failed`, which is empty or an array of event ids in the
- * canonical encoding. Returns GS_EGONE if the lease has expired. */
-int gs_queues_done(struct gs_queue_call *call, struct gs_slice lease, struct gs_slice failed);
+/* Acknowledges the events of a lease, except those in `lists`: the members `failed`, `released` and `running`, each
+ * empty or an array of event ids in the canonical encoding. Returns GS_EGONE if the lease has expired. */
+int gs_queues_done(struct gs_queue_call *call, struct gs_slice lease, const struct gs_slice lists[3]);
 
 int gs_queues_show_parked(struct gs_queue_call *call);
 /* Retries the parked events in `events`, a canonical array of event ids. An empty slice selects all. */

@@ -163,6 +163,7 @@ int gs_handle_take_events(struct gs_request *request, struct gs_response *respon
     }
     struct gs_queue_take *take = &worker->take;
     *take = (struct gs_queue_take){.limit = GS_QUEUE_TAKE_DEFAULT,
+                                   .arrived_ms = gs_mono_ms(),
                                    .has_left = request->steps.completion.has_left,
                                    .context = request->steps.completion.context};
     int error = begin(request, response, fault, &worker->call);
@@ -180,15 +181,15 @@ int gs_handle_take_events(struct gs_request *request, struct gs_response *respon
 }
 
 static int finish_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    static const char *const names[] = {"lease", "failed"};
-    struct gs_slice values[2] = {{0}};
+    static const char *const names[] = {"lease", "failed", "released", "running"};
+    struct gs_slice values[4] = {{0}};
     struct gs_slice lease = {0};
     struct gs_queue_call call;
     int error = begin(request, response, fault, &call);
-    error = error != 0 ? error : read_body(request, names, 2, values, fault);
+    error = error != 0 ? error : read_body(request, names, 4, values, fault);
     error = error != 0 ? error : gs_member_name(values[0], "", names[0], &lease, &fault->problem);
     response->status = 204;
-    return error != 0 ? error : end(&call, gs_queues_done(&call, lease, values[1]), response, fault);
+    return error != 0 ? error : end(&call, gs_queues_done(&call, lease, values + 1), response, fault);
 }
 
 static int list_parked_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

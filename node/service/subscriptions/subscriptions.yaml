@@ -110,9 +110,9 @@
     x-aggregates: named
     summary: Acknowledge leased events
     description: >-
-      Acknowledges all events of the lease except those listed in `failed`. Acknowledged events are not delivered again
-      in this region. Failed events are delivered again with exponential backoff and are parked (dead-lettered) when
-      their `retries` are exhausted. The request is idempotent.
+      Acknowledges all events of the lease except those listed in `failed`, `released` or `running`. Acknowledged
+      events are not delivered again in this region. Failed events are delivered again with exponential backoff and are
+      parked (dead-lettered) when their `retries` are exhausted. The request is idempotent.
     requestBody:
       required: true
       content:
@@ -273,6 +273,8 @@ TakenEvents:
     events: {type: array, items: {$ref: "#/components/schemas/FeedEvent"}}
     lease: {type: string, nullable: true, description: "The lease ID to send with the acknowledgment (`done`). Null if there are no events."}
     until: {allOf: [{$ref: "#/components/schemas/Time"}], description: "The time at which the lease expires and the events can be delivered to other workers."}
+    ackSeconds: {type: integer, description: "The duration of the lease. Absent if there are no events."}
+    waitedMs: {type: integer, description: "The time from the arrival of the request to the start of the lease. Absent if there are no events."}
 DoneRequest:
   type: object
   additionalProperties: false
@@ -280,6 +282,16 @@ DoneRequest:
   properties:
     lease: {type: string}
     failed: {type: array, items: {type: string}, description: "The `eventId` of each event that the worker failed to process."}
+    released:
+      type: array
+      items: {type: string}
+      description: The events that the worker has not started. They are available again at once, and use no retry.
+    running:
+      type: array
+      items: {type: string}
+      description: >-
+        The events that the worker is still processing. They stay in the lease, which is renewed for `ackSeconds` and
+        needs another `done`.
 ParkedEvents:
   type: object
   additionalProperties: false

@@ -104,6 +104,7 @@ static int lease(struct gs_queue_call *call, struct gs_queue *queue, struct gs_c
 struct taken {
     char lease[GS_LEASE_ID_SIZE];
     uint64_t until_ms;
+    uint32_t ack_s;
 };
 
 /* Returns true if no event can have arrived since the last empty result, or if it is too early for a waiting worker to
@@ -151,6 +152,7 @@ static int take_from(struct gs_queue_call *call, struct gs_queue *queue, struct 
     bool more = error == GS_EBUSY;
     queue->quiet.is_held = error == HELD;
     error = more || queue->quiet.is_held ? 0 : error;
+    taken->ack_s = queue->settings.ack_s;
     taken->until_ms = choice->now_ms + queue->settings.ack_s * UINT64_C(1000);
     if (error == 0 && choice->count > 0) {
         error = write_events(call, queue, choice);
@@ -201,12 +203,15 @@ int gs_queues_take(struct gs_queue_call *call, struct gs_queue_take *take) {
     gs_json_object(call->out, NULL);
     gs_json_array(call->out, "events");
     take->news = gs_news_count(gs_gateway_news(call->queues->gateway));
+    const uint64_t waited_ms = gs_mono_ms() - take->arrived_ms;
     int error = take_now(call, take, &taken);
     take->is_repeated = true;
     gs_json_end_array(call->out);
     if (take->count > 0) {
         gs_json_text(call->out, "lease", taken.lease);
         gs_json_time(call->out, "until", taken.until_ms);
+        gs_json_uint(call->out, "ackSeconds", taken.ack_s);
+        gs_json_uint(call->out, "waitedMs", waited_ms);
     } else {
         gs_json_null(call->out, "lease");
     }
@@ -214,19 +219,20 @@ int gs_queues_take(struct gs_queue_call *call, struct gs_queue_take *take) {
     return error;
 }
 
-/* Calls gs_work_done. A lease from before a split exists in every successor, so each of them ignores the failed events
+/* Calls gs_work_done. A lease from before a split exists in every successor, so each of them ignores the named events
  * that another one delivers. */
-static int end_lease(struct gs_queue *queue, const char *id, const struct gs_event_name *failed, uint32_t count,
+static int end_lease(struct gs_queue *queue, const char *id, const struct gs_event_name *names, uint32_t count,
                      uint32_t *ret_wrong, bool *ret_again) {
-    const struct gs_work_rules rules = {.retries = queue->settings.retries};
+    const struct gs_work_rules rules = {.retries = queue->settings.retries,
+                                        .lease_ms = queue->settings.ack_s * UINT64_C(1000)};
     struct gs_event_name *own = calloc(count + 1, sizeof *own);
-    uint32_t *indexes = calloc(count + 1, sizeof *indexes); /* in `failed` */
+    uint32_t *indexes = calloc(count + 1, sizeof *indexes); /* in `names` */
     uint32_t own_count = 0;
     uint32_t wrong = 0;
     int error = own == NULL || indexes == NULL ? GS_ENOMEM : 0;
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         bool is_foreign = false;
-        struct gs_event_name name = failed[i];
+        struct gs_event_name name = names[i];
         if (gs_work_find(&queue->work, &name.origin, name.seq) == NULL) {
             error = queue->past.reader == NULL ? gs_queue_begin_read(queue) : 0;
             gs_past_resolve_id(&queue->past, &name.origin, &name.seq);
@@ -246,30 +252,47 @@ static int end_lease(struct gs_queue *queue, const char *id, const struct gs_eve
     return error;
 }
 
-static int finish(struct gs_queue_call *call, struct gs_queue *queue, const char *id,
-                  const struct gs_event_name *failed, uint32_t count) {
+static const char *const list_fields[GS_OUTCOME_COUNT] = {"/failed", "/released", "/running"};
+
+static int finish(struct gs_queue_call *call, struct gs_queue *queue, const char *id, const struct gs_event_name *names,
+                  uint32_t count) {
     uint32_t wrong = 0;
     bool again = false;
-    int error = end_lease(queue, id, failed, count, &wrong, &again);
+    int error = end_lease(queue, id, names, count, &wrong, &again);
     if (error == GS_EGONE) {
-        return gs_problem_set(call->problem, error, "/lease",
-                              "the lease is unknown: it has expired, or it ended before the node was restarted");
+        return gs_problem_set(
+            call->problem, error, "/lease",
+            "the lease is unknown: it has expired after `ackSeconds`, or it ended before the node was restarted");
     }
     if (error == GS_EINVAL) {
         char field[GS_PROBLEM_FIELD_MAX];
-        snprintf(field, sizeof field, "/failed/%u", (unsigned)wrong);
+        uint32_t first = 0;
+        while (names[first].outcome != names[wrong].outcome) {
+            first++;
+        }
+        snprintf(field, sizeof field, "%s/%u", list_fields[names[wrong].outcome], (unsigned)(wrong - first));
         return gs_problem_set(call->problem, error, field, "is not an event of this lease");
     }
     return error != 0 || again ? error : gs_queue_store(queue, GS_QUEUE_PLACE, call->who->subject, call->problem);
 }
 
-int gs_queues_done(struct gs_queue_call *call, struct gs_slice lease, struct gs_slice failed) {
+int gs_queues_done(struct gs_queue_call *call, struct gs_slice lease, const struct gs_slice lists[3]) {
     struct gs_arena arena = {0};
     struct gs_event_name *names = NULL;
     struct gs_queue *queue = NULL;
     char id[GS_LEASE_ID_SIZE] = "";
     uint32_t count = 0;
-    int error = gs_event_names_read(failed, "/failed", &arena, &names, &count, call->problem);
+    int error = 0;
+    for (enum gs_work_outcome outcome = 0; error == 0 && outcome < GS_OUTCOME_COUNT; outcome++) {
+        struct gs_event_name *list = NULL;
+        uint32_t length = 0;
+        error = gs_event_names_read(lists[outcome], list_fields[outcome], &arena, &list, &length, call->problem);
+        names = realloc(names, (count + length + 1) * sizeof *names);
+        for (uint32_t i = 0; i < length; i++) {
+            names[count] = list[i];
+            names[count++].outcome = outcome;
+        }
+    }
     if (error == 0 && lease.length == GS_LEASE_ID_SIZE - 1) {
         memcpy(id, lease.bytes, lease.length);
     }
@@ -278,6 +301,7 @@ int gs_queues_done(struct gs_queue_call *call, struct gs_slice lease, struct gs_
     if (queue != NULL) {
         gs_queues_leave(call->queues, queue);
     }
+    free(names);
     gs_arena_close(&arena);
     return error;
 }

@@ -257,25 +257,34 @@ static bool is_ended(const struct gs_work *work, const char *id) {
     return false;
 }
 
-static bool is_named(const struct gs_work_item *item, const struct gs_event_name *names, uint32_t count) {
+/* Returns GS_OUTCOME_COUNT if the event is not named. */
+static enum gs_work_outcome outcome_of(const struct gs_work_item *item, const struct gs_event_name *names,
+                                       uint32_t count) {
     for (uint32_t i = 0; i < count; i++) {
         if (is_event(&item->origin, item->seq, &names[i].origin, names[i].seq)) {
-            return true;
+            return names[i].outcome;
         }
     }
-    return false;
+    return GS_OUTCOME_COUNT;
 }
 
 int gs_work_done(struct gs_work *work, const struct gs_work_rules *rules, const char *id,
-                 const struct gs_event_name *failed, uint32_t failed_count, uint64_t now_ms, uint32_t *ret_wrong,
+                 const struct gs_event_name *names, uint32_t count, uint64_t now_ms, uint32_t *ret_wrong,
                  bool *ret_again) {
     struct gs_worker_lease *lease = find_lease(work, id);
     *ret_again = lease == NULL && is_ended(work, id);
     if (lease == NULL) {
         return *ret_again ? 0 : GS_EGONE;
     }
-    for (uint32_t i = 0; i < failed_count; i++) {
-        const struct gs_work_item *item = gs_work_find(work, &failed[i].origin, failed[i].seq);
+    bool renews = false, shrinks = false;
+    for (uint32_t i = 0; i < work->count; i++) {
+        if (work->items[i].lease == lease->number) {
+            *(outcome_of(&work->items[i], names, count) == GS_OUTCOME_RUNNING ? &renews : &shrinks) = true;
+        }
+    }
+    /* A repeated renewal names events that its first attempt has removed from the lease. */
+    for (uint32_t i = 0; i < count && (shrinks || !renews); i++) {
+        const struct gs_work_item *item = gs_work_find(work, &names[i].origin, names[i].seq);
         if (item == NULL || item->lease != lease->number) {
             *ret_wrong = i;
             return GS_EINVAL;
@@ -284,14 +293,21 @@ int gs_work_done(struct gs_work *work, const struct gs_work_rules *rules, const 
     uint32_t kept = 0;
     for (uint32_t i = 0; i < work->count; i++) {
         struct gs_work_item *item = &work->items[i];
-        if (item->lease != lease->number ||
-            (is_named(item, failed, failed_count) && record_failure(work, rules, item, true, now_ms))) {
+        const enum gs_work_outcome outcome =
+            item->lease == lease->number ? outcome_of(item, names, count) : GS_OUTCOME_RUNNING;
+        item->lease = outcome == GS_OUTCOME_RELEASED ? 0 : item->lease;
+        if (outcome == GS_OUTCOME_FAILED ? record_failure(work, rules, item, true, now_ms)
+                                         : outcome != GS_OUTCOME_COUNT) {
             work->items[kept++] = *item;
         } else {
             gs_work_item_close(item);
         }
     }
     work->count = kept;
+    if (renews) {
+        lease->until_ms = now_ms + rules->lease_ms;
+        return 0;
+    }
     memcpy(work->ended[work->ended_next++ % GS_LEASES_ENDED_KNOWN], lease->id, GS_LEASE_ID_SIZE);
     drop_lease(work, lease);
     return 0;

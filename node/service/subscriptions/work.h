@@ -92,7 +92,8 @@ void gs_work_remove(struct gs_work *work, struct gs_work_item *item);
 
 /* The retry policy of a subscription. */
 struct gs_work_rules {
-    uint32_t retries; /* the number of attempts after the first */
+    uint32_t retries;  /* the number of attempts after the first */
+    uint64_t lease_ms; /* the duration of a renewed lease */
 };
 
 /* Ends the leases that have expired. Returns true if anything has changed. */
@@ -125,17 +126,22 @@ void gs_choice_close(struct gs_choice *choice);
 int gs_work_lease(struct gs_work *work, const struct gs_choice *choice, const char id[GS_LEASE_ID_SIZE],
                   uint64_t until_ms);
 
+/* What a worker reports about an event that it has not completed. */
+enum gs_work_outcome { GS_OUTCOME_FAILED, GS_OUTCOME_RELEASED, GS_OUTCOME_RUNNING, GS_OUTCOME_COUNT };
+
 /* The id by which workers refer to an event. */
 struct gs_event_name {
     gs_origin origin;
     uint64_t seq;
+    enum gs_work_outcome outcome; /* only for gs_work_done */
 };
 
-/* Acknowledges the events of a lease, except those in `failed`. If a worker has already ended the lease, returns 0 and
- * sets `ret_again`. Returns GS_EGONE if the lease has expired, or GS_EINVAL if failed[*ret_wrong] is not in the lease;
+/* Acknowledges the events of a lease, except those in `names`. A released event waits again, and uses no attempt.
+ * Running events stay in the lease, which is then renewed. If a worker has already ended the lease, returns 0 and sets
+ * `ret_again`. Returns GS_EGONE if the lease has expired, or GS_EINVAL if names[*ret_wrong] is not in the lease;
  * neither error changes anything. It can also return GS_ENOMEM. */
 int gs_work_done(struct gs_work *work, const struct gs_work_rules *rules, const char *id,
-                 const struct gs_event_name *failed, uint32_t failed_count, uint64_t now_ms, uint32_t *ret_wrong,
+                 const struct gs_event_name *names, uint32_t count, uint64_t now_ms, uint32_t *ret_wrong,
                  bool *ret_again);
 
 /* Appends an event to the parked list. The caller must ensure that the list stays within GS_PARKED_MAX. Returns 0 or

@@ -128,6 +128,25 @@ class Subscriptions(Case):
         self.assertEqual(self.call("POST", f"/{name}/parked/retry", {}), {"retried": 1, "parked": 0})
         self.assertEqual(self.take(name)[0], [bad])
 
+    def test_released_and_running_events(self):
+        """Neither uses an attempt. A running event keeps its lease, which is renewed, and its successors wait."""
+        name = self.make(retries=0, ackSeconds=1)
+        _, bad, running, later, other = self.write(name, "a", "b", "c", "c", "d")
+        taken = self.call("POST", f"/{name}/take", {"waitMs": 10000})
+        self.assertEqual((len(taken["events"]), taken["ackSeconds"]), (5, 1))
+        self.call("PUT", "/" + name, {"types": [name], "retries": 0, "ackSeconds": 300})
+        report = {"lease": taken["lease"], "failed": [bad], "released": [later, other], "running": [running]}
+        unknown = other.rsplit(":", 1)[0] + ":999999"
+        wrong = self.call("POST", f"/{name}/done", {**report, "released": [later, unknown]}, 400)
+        self.assertEqual(wrong["field"], "/released/1")
+        self.call("POST", f"/{name}/done", report, 204)
+        self.assertEqual(self.take(name)[0], [other])
+        self.call("POST", f"/{name}/done", report, 204)  # a retry, which must not affect the other lease
+        self.assertEqual(self.take(name, waitMs=1100), ([], None))
+        self.done(name, taken["lease"])
+        self.assertEqual(self.take(name)[0], [later])
+        self.assertEqual([self.call("GET", "/" + name)[count] for count in ("leased", "parked")], [2, 1])
+
     def test_silence(self):
         """A worker that says nothing loses its events to the next one."""
         name = self.make(ackSeconds=1)

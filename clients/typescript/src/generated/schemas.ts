@@ -85,7 +85,7 @@ export type Digest = { region: Region; vector: VectorClock; root: Root; aggregat
 export type DigestStatement = { cluster: string; key: string; root: Root; aggregates: Count; heads: Array<{
     origin: string; seq: Count; hash: string }>; signature: string };
 export type DiskConfirmed = { done: boolean };
-export type DoneRequest = { lease: string; failed?: string[] };
+export type DoneRequest = { lease: string; failed?: string[]; released?: string[]; running?: string[] };
 export type Drain = { region: Region; to: Region; since: string; returning: boolean };
 export type DrainRequest = { to?: Region };
 export type DrainsLeft = { drains: Drain[] };
@@ -347,7 +347,8 @@ export type SyncPeer = { region: Region; status: SyncStatus; stage: "linking" | 
     method: "none" | "log" | "tree" | "snapshot"; eventsToReceive: Count; eventsToSend: Count; bytes: Count } };
 export type SyncStatus = "queued" | "running" | "completed" | "failed" | "cancelled";
 export type TakeRequest = { limit?: number; waitMs?: number };
-export type TakenEvents = { events: FeedEvent[]; lease: string | null; until?: Time };
+export type TakenEvents = { events: FeedEvent[]; lease: string | null; until?: Time; ackSeconds?: number;
+    waitedMs?: number };
 export type Time = string;
 export type Timer = { aggregateType: Name; aggregateId: Name; key: Name; action: Name; args: { [key: string]: unknown };
     at: Int; dueAt: Time; player: string | null; home: string | null; failures: number; lastError: { code: string;
