@@ -107,7 +107,13 @@ def settle(router: Router, event: Json) -> None:
 def work(router: Router, shard: int) -> None:
     """Delivers the transfers and refunds that leave one shard."""
     while True:
-        _, taken = router.call("POST", f"/subscriptions/transfers/take?shard={shard}", {"limit": 10, "waitMs": 30000})
+        # A delivery can wait for another shard, so each event gets a lease of its own.
+        take = {"limit": 1, "waitMs": 30000}
+        status, taken = router.call("POST", f"/subscriptions/transfers/take?shard={shard}", take, expected=410)
+        if status == 410:  # A gap has stopped the subscription until an operator resumes it.
+            print(taken["detail"], file=sys.stderr)
+            time.sleep(2)
+            continue
         failed = []
         for event in taken["events"]:
             try:

@@ -182,8 +182,10 @@ enum gs_work_result {
 struct gs_work_options {
     const char *subscription; /* the name of an existing subscription */
     enum gs_work_result (*handle)(void *context, const char *event);
-    uint32_t limit; /* events per `take`; 0 means 100 */
+    uint32_t limit; /* the most events per `take`; 0 means 100. The worker takes fewer if the handler is slow. */
     size_t region;  /* an index into `regions`; a worker never fails over */
+    /* Receives the errors after which the worker continues, such as GS_EGONE for a gap or a lease that is too short. */
+    gs_done_callback *on_error;
 };
 
 /* Handles a subscription's events in order and at least once, until the task is canceled or rejected. */

@@ -110,10 +110,10 @@ namespace GlobalState
         /// <summary>One of the client's regions. The default is the first. A worker never fails over.</summary>
         public Region Region { get; set; }
 
-        /// <summary>The most events to lease at once. The handler must finish all of them within ackSeconds.</summary>
+        /// <summary>The most events to lease at once. The worker takes fewer if the handler is slow.</summary>
         public int Limit { get; set; } = 100;
 
-        /// <summary>Receives each error that the worker survives, with the event if the handler threw it.</summary>
+        /// <summary>Receives each error that the worker survives, with the event if it concerns a handler.</summary>
         public Action<Exception, Json> OnError { get; set; }
     }
 }

@@ -233,22 +233,39 @@ class WebSocketShards(ShardCalls, ShardCase):
     def test_the_shards_of_a_worker_share_its_limit_and_its_handler(self):
         driver, path, shards = self.client(shards="auto"), f"/subscriptions/{self.type}", {}
         self.request(driver, path, "PUT", body=json.dumps({"types": [self.type], "ackSeconds": 600}), each=True).ok()
-        for shard, suffix in itertools.product(range(SHARDS), ("::a", "::b")):
+        for shard, suffix in itertools.product(range(SHARDS), ("::a", "::b", "::c")):
             event = {"aggregateType": self.type, "aggregateId": IDS[shard] + suffix, "eventType": "test", "data": {}}
             shards[self.node(shard).call("POST", "/events", event).json["eventId"]] = shard
         worker = driver.start("work", subscription=self.type, holds=True)
         wait_for("a lease in each shard", lambda: all(
             self.node(shard).call("GET", path).json["leased"] for shard in range(SHARDS)), WAIT_SECONDS)
-        for count in (1, 2, 3):
+        for count in range(1, SHARDS + 4):  # The first lease of each shard has one event, and the second has two.
             worker.expect("event", lambda count=count: len(worker.events) >= count)
-            if count == 3:
+            if count == SHARDS + 3:
                 driver.start("cancel", call=worker.command["id"]).ok()
             driver.start("release").ok()
-        worker.wait(lambda: len(worker.events) > 3)
+        worker.wait(lambda: len(worker.events) > SHARDS + 3)
         handled = [shards[each["eventId"]] for each in worker.events]
-        self.assertEqual(handled, [handled[0], handled[0], handled[2]], "one lease at a time, and none after the stop")
+        self.assertEqual(len(handled), SHARDS + 3, "no event after the stop")
+        second = next(index for index, shard in enumerate(handled) if shard in handled[:index])
+        self.assertEqual(handled[second], handled[second + 1], "one lease at a time")
         self.assertEqual(worker.result()["outcome"], "canceled")
-        self.assertEqual({each.body["limit"] for each in self.sent() if each.path.endswith("/take")}, {100 // SHARDS})
+        self.assertEqual(max(each.body["limit"] for each in self.sent() if each.path.endswith("/take")), 100 // SHARDS)
+
+    def test_a_lease_that_waits_for_the_handler_is_released(self):
+        driver, path = self.client(shards="auto"), f"/subscriptions/{self.type}"
+        settings = {"types": [self.type], "ackSeconds": 4, "retries": 0}
+        self.request(driver, path, "PUT", body=json.dumps(settings), each=True).ok()
+        for shard in range(SHARDS):
+            self.node(shard).call("POST", "/events", {"aggregateType": self.type, "aggregateId": IDS[shard],
+                                                      "eventType": "test", "data": {}})
+        worker = driver.start("work", subscription=self.type, holds=True)
+        wait_for("two releases", lambda: sum(
+            each.path.endswith("/done") and "released" in each.body for each in self.sent()) >= SHARDS - 1, WAIT_SECONDS)
+        for count in range(1, SHARDS + 1):
+            worker.expect("event", lambda count=count: len(worker.of_kind("handled")) >= count)
+            driver.start("release").ok()
+        self.assertEqual(len({each["eventId"] for each in worker.of_kind("handled")}), SHARDS)
 
     def test_timers_and_parameters_select_the_shard(self):
         driver = self.client()

@@ -33,6 +33,7 @@ from split_cases import Splits  # noqa: F401
 from support.players import player, put_schema
 from support.shard_cluster import RegionProxy, addresses_of
 from support.waits import wait_for
+from worker_cases import Leases
 
 STEAM_ID = 76561198012345679
 INTEGERS = (STEAM_ID, 2**53 - 1, 2**53 + 1, -2**53 - 1, 2**63 - 1, -2**63)
@@ -137,6 +138,21 @@ class Case(unittest.TestCase):
         self.assertEqual(len({request.key for request in attempts}), 1, attempts)
         accepted = [request for request in attempts if request.response is None or request.response.status < 400]
         self.assertEqual(len({request.region for request in accepted}), 1, attempts)
+
+    def subscribe(self, **settings):
+        response = self.near.node.call("PUT", f"/subscriptions/{self.type}", {"types": [self.type], **settings})
+        self.assertLess(response.status, 300, response)
+
+    def wait_acknowledged(self, worker):
+        def is_drained():
+            self.assertIsNone(worker.outcome)
+            status = self.near.node.call("GET", f"/subscriptions/{self.type}").json
+            return status["lag"]["events"] == status["leased"] == 0
+        wait_for("an empty subscription", is_drained, WAIT_SECONDS)
+
+    def handled(self, worker):
+        """The ids of the events that the handler completed, without redeliveries."""
+        return list(dict.fromkeys(event["eventId"] for event in worker.of_kind("handled") if not event["failed"]))
 
     def assert_outcome(self, call, outcome, **members):
         expected = {"outcome": outcome, **members}
@@ -304,21 +320,6 @@ class Calls(Deadlines, LostTokens):
         copies = [self.near.node.state(f"{self.type}/copya{number}")["n"] for number in range(len(INTEGERS))]
         self.assertEqual(list(map(repr, copies)), list(map(repr, INTEGERS)), exact)
 
-    def subscribe(self, **settings):
-        response = self.near.node.call("PUT", f"/subscriptions/{self.type}", {"types": [self.type], **settings})
-        self.assertLess(response.status, 300, response)
-
-    def wait_acknowledged(self, worker):
-        def is_drained():
-            self.assertIsNone(worker.outcome)
-            status = self.near.node.call("GET", f"/subscriptions/{self.type}").json
-            return status["lag"]["events"] == status["leased"] == 0
-        wait_for("an empty subscription", is_drained, WAIT_SECONDS)
-
-    def handled(self, worker):
-        """The ids of the events that the handler completed, without redeliveries."""
-        return list(dict.fromkeys(event["eventId"] for event in worker.of_kind("handled") if not event["failed"]))
-
     def test_worker_survives_faults_in_its_region(self):
         self.subscribe(ackSeconds=1, retries=100)
         ids = {self.write(f"a{number}") for number in range(5)}
@@ -399,7 +400,7 @@ class WebSocketCalls(Calls, Case):
 
     def test_worker_keeps_the_order_after_a_failure(self):
         self.subscribe()
-        ordered = [self.write(), self.write(event_type="fail"), self.write()]
+        ordered = [self.write(), self.write(), self.write(event_type="fail"), self.write()]  # the first lease has one
         ops = [{"op": "increment", "path": "/n", "by": 1}]
         changes = [{"aggregateType": self.type, "aggregateId": name, "ops": ops} for name in ("bob", "ada")]
         trade = self.near.node.call("POST", "/events", {"eventType": "trade", "changes": changes})
@@ -407,7 +408,7 @@ class WebSocketCalls(Calls, Case):
         ordered += [trade.json["eventId"], self.write("bob")]
         unrelated = self.write("eve")
         worker = self.connect().start("work", subscription=self.type)
-        worker.expect("six events", lambda: len(self.handled(worker)) == 6)
+        worker.expect("seven events", lambda: len(self.handled(worker)) == 7)
         self.wait_acknowledged(worker)
         self.assertEqual([id for id in self.handled(worker) if id != unrelated], ordered)
         self.assertEqual(worker.cancel()["outcome"], "canceled")
@@ -454,6 +455,10 @@ class WebSocketCalls(Calls, Case):
         id = self.write()
         worker.expect("event", lambda: self.handled(worker) == [id])
         self.assertEqual({take.transport for take in self.sent(is_take) if take.body.get("waitMs")}, {"http"})
+
+
+class Workers(Leases, Case):
+    pass
 
 
 class HttpActions(ActionRetries, BalancerCalls, HeirCalls, RegionNames, Case):

@@ -480,11 +480,20 @@ static enum gs_work_result handle(void *context, const char *event) {
     }
     printf("{\"id\":%" PRId64 ",\"event\":\"handled\",\"eventId\":%s,\"failed\":%s}\n", command->id, quoted,
            fails ? "true" : "false");
-    if (gs_json_find_boolean(command->line, "/holds", false)) {
+    if (gs_json_find_boolean(command->line, "/holds", false) || is(event, "/eventType", "hold")) {
         holding = command->task;
         return GS_WORK_PENDING;
     }
     return fails ? GS_WORK_FAILED : GS_WORK_DONE;
+}
+
+static void on_work_error(void *context, int error, const struct gs_reply *reply) {
+    const struct command *command = context;
+    (void)error;
+    if (reply->status >= 400) { /* no case has a detail that needs escapes */
+        printf("{\"id\":%" PRId64 ",\"event\":\"error\",\"code\":\"%s\",\"detail\":\"%s\"}\n", command->id, reply->code,
+               reply->detail);
+    }
 }
 
 /* Runs a command that has its result at once. Returns false for other commands. */
@@ -546,7 +555,8 @@ static void start(const char *line) {
     } else if (is(line, "/do", "read") || is(line, "/do", "event")) {
         command->task = check(send_several(command));
     } else if (is(line, "/do", "work")) {
-        const struct gs_work_options options = {.subscription = text_of(line, "/subscription"), .handle = handle};
+        const struct gs_work_options options = {
+            .subscription = text_of(line, "/subscription"), .handle = handle, .on_error = on_work_error};
         command->task = check(gs_async_work(client_of(line), &options, on_done, command));
     } else if (is(line, "/do", "load")) {
         while (command->started < gs_json_find_integer(line, "/concurrency", 1) &&

@@ -241,14 +241,21 @@ static class Driver
     static Task Work(GlobalStateClient target, Json command, CancellationToken cancel)
     {
         var seen = new HashSet<string>();
+        var options = new WorkerOptions();
+        options.OnError = (error, _) =>
+        {
+            if (error is ProblemException problem)
+                Console.WriteLine(Event(command, "error").With("code", problem.Code)
+                    .With("detail", problem.Problem["detail"]));
+        };
         return target.WorkAsync(command["subscription"].AsString(), (item, _) =>
         {
             bool fails = item["eventType"].AsString() == "fail" && seen.Add(item["eventId"].AsString());
             Console.WriteLine(Event(command, "handled").With("eventId", item["eventId"]).With("failed", fails));
-            if (!command["holds"].IsNull)
+            if (!command["holds"].IsNull || item["eventType"].AsString() == "hold")
                 return Releases.WaitAsync();
             return fails ? Task.FromException(new InvalidOperationException("first delivery")) : Task.CompletedTask;
-        }, null, cancel);
+        }, options, cancel);
     }
 
     static Task Load(Json command)

@@ -372,7 +372,7 @@ func work(ctx context.Context, c command) error {
 		fails := e.EventType == "fail" && !seen[e.EventID]
 		seen[e.EventID] = true
 		emit(c, members{"event": "handled", "eventId": e.EventID, "failed": fails})
-		if c.Holds {
+		if c.Holds || e.EventType == "hold" {
 			<-release
 		}
 		if fails {
@@ -380,7 +380,12 @@ func work(ctx context.Context, c command) error {
 		}
 		return nil
 	}
-	return c.client().Work(ctx, gs.Worker{Subscription: c.Subscription, Handle: handle})
+	report := func(err error) {
+		if problem := (*gs.Problem)(nil); errors.As(err, &problem) {
+			emit(c, members{"event": "error", "code": problem.Code, "detail": problem.Detail})
+		}
+	}
+	return c.client().Work(ctx, gs.Worker{Subscription: c.Subscription, Handle: handle, OnError: report})
 }
 
 func load(ctx context.Context, c command) (first error) {

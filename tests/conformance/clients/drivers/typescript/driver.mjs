@@ -111,8 +111,8 @@ const commands = {
             if (failed) {
                 throw new Error("the first delivery fails");
             }
-            return holds ? new Promise((resolve) => (release = resolve)) : undefined;
-        }, { signal });
+            return holds || eventType === "hold" ? new Promise((resolve) => (release = resolve)) : undefined;
+        }, { signal, error: ({ code, detail }) => code && write({ id, event: "error", code, detail }) });
         signal.throwIfAborted();
     },
     cancel({ call }) {
