@@ -260,8 +260,8 @@ class WebSocketShards(ShardCalls, ShardCase):
             self.node(shard).call("POST", "/events", {"aggregateType": self.type, "aggregateId": IDS[shard],
                                                       "eventType": "test", "data": {}})
         worker = driver.start("work", subscription=self.type, holds=True)
-        wait_for("two releases", lambda: sum(
-            each.path.endswith("/done") and "released" in each.body for each in self.sent()) >= SHARDS - 1, WAIT_SECONDS)
+        wait_for("the releases", lambda: SHARDS - 1 <= sum(
+            each.path.endswith("/done") and "released" in each.body for each in self.sent()), WAIT_SECONDS)
         for count in range(1, SHARDS + 1):
             worker.expect("event", lambda count=count: len(worker.of_kind("handled")) >= count)
             driver.start("release").ok()

@@ -8,7 +8,7 @@ from support.waits import wait_for
 
 ACK_SECONDS = 4
 GAP = Response(410, {"content-type": "application/problem+json"},
-               {"status": 410, "code": "gone", "field": "subscription", "detail": "the subscription is stopped by a gap"})
+               {"status": 410, "code": "gone", "field": "subscription", "detail": "stopped by a gap"})
 
 
 def is_take(request: Any) -> bool:
