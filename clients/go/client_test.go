@@ -232,7 +232,9 @@ func TestWorkerSkipsEventsAfterAFailure(t *testing.T) {
 	}}
 	events := []Event{event("1", "ada"), event("2", "ada", "bob"), event("3", "bob"), event("4", "eve"),
 		{EventID: "5", AlsoChanged: []Key{{"p", "bob"}}}}
-	equal(t, (&Client{lifetime: background}).handle(background, worker, events), []string{"1", "2", "3", "5"})
+	l := &lease{Events: events, midpoint: time.Now().Add(time.Hour)}
+	(&Client{lifetime: background}).handle(background, worker, l)
+	equal(t, [][]string{l.failed, l.skipped}, [][]string{{"1"}, {"2", "3", "5"}})
 }
 
 func TestRecentIsBounded(t *testing.T) {
