@@ -281,16 +281,18 @@ int gs_queues_done(struct gs_queue_call *call, struct gs_slice lease, const stru
     struct gs_event_name *names = NULL;
     struct gs_queue *queue = NULL;
     char id[GS_LEASE_ID_SIZE] = "";
-    uint32_t count = 0;
+    uint32_t count = 0, capacity = 0;
     int error = 0;
     for (enum gs_work_outcome outcome = 0; error == 0 && outcome < GS_OUTCOME_COUNT; outcome++) {
         struct gs_event_name *list = NULL;
         uint32_t length = 0;
         error = gs_event_names_read(lists[outcome], list_fields[outcome], &arena, &list, &length, call->problem);
-        names = realloc(names, (count + length + 1) * sizeof *names);
-        for (uint32_t i = 0; i < length; i++) {
-            names[count] = list[i];
-            names[count++].outcome = outcome;
+        for (uint32_t i = 0; error == 0 && i < length; i++) {
+            list[i].outcome = outcome;
+            error = gs_array_grow(NULL, &names, count, &capacity, 16, sizeof *names);
+            if (error == 0) {
+                names[count++] = list[i];
+            }
         }
     }
     if (error == 0 && lease.length == GS_LEASE_ID_SIZE - 1) {

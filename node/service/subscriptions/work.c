@@ -279,7 +279,9 @@ int gs_work_done(struct gs_work *work, const struct gs_work_rules *rules, const 
     bool renews = false, shrinks = false;
     for (uint32_t i = 0; i < work->count; i++) {
         if (work->items[i].lease == lease->number) {
-            *(outcome_of(&work->items[i], names, count) == GS_OUTCOME_RUNNING ? &renews : &shrinks) = true;
+            const bool is_running = outcome_of(&work->items[i], names, count) == GS_OUTCOME_RUNNING;
+            renews = renews || is_running;
+            shrinks = shrinks || !is_running;
         }
     }
     /* A repeated renewal names events that its first attempt has removed from the lease. */
