@@ -266,6 +266,7 @@ static int finish(struct gs_queue_call *call, struct gs_queue *queue, const char
     }
     if (error == GS_EINVAL) {
         char field[GS_PROBLEM_FIELD_MAX];
+        GS_ASSERT(names != NULL && wrong < count);
         uint32_t first = 0;
         while (names[first].outcome != names[wrong].outcome) {
             first++;
