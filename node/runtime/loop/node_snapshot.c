@@ -52,6 +52,7 @@ static void prepare_graft(struct gs_node *node, struct gs_update *update) {
 
 void gs_node_carry_out_snapshot(struct gs_node *node, struct gs_update *update) {
     const struct gs_core_install *install = update->install;
+    gs_stager_follow(node->stager, node->core);
     if (install != NULL) {
         const char *region = gs_bootstrap_confirmed_by(node->core);
         if (region != NULL) {

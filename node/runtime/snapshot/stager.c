@@ -130,6 +130,13 @@ bool gs_stager_carry_out(struct gs_stager *stager, struct gs_store_thread *store
     return installs;
 }
 
+void gs_stager_follow(struct gs_stager *stager, const struct gs_core *core) {
+    if (stager->is_joining && stager->pending == 0 && gs_core_applied(core)->count > 0) {
+        stager->is_joining = false;
+        gs_stage_remove(stager->path);
+    }
+}
+
 bool gs_stager_has_failed(const struct gs_stager *stager) {
     return stager->broken && stager->pending == 0;
 }

@@ -23,6 +23,8 @@ struct gs_staged *gs_stager_staged(struct gs_stager *stager);
 /* Carries out what an update says of stages and an install. Returns true if it has taken an install, which is only read
  * until `installed` is called. */
 bool gs_stager_carry_out(struct gs_stager *stager, struct gs_store_thread *store, struct gs_update *update);
+/* Removes the file of an abandoned transfer once the core has events, because no erasure would reach it. */
+void gs_stager_follow(struct gs_stager *stager, const struct gs_core *core);
 /* True if a write or the install has failed, and no call is left on the store's thread. The cause has been logged. The
  * owner must then replace the core and call gs_stager_load, so that the transfer continues with what the file has. */
 bool gs_stager_has_failed(const struct gs_stager *stager);

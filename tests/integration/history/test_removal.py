@@ -15,7 +15,7 @@ import sys
 import unittest
 
 from support.cluster import REGIONS, Cluster, assert_equal_digests, wait_for
-from support.forwarder import Network
+from support.forwarder import PASS, Network
 from support.marks import mark, marks_in, marks_in_files, marks_in_tables, named
 
 from support.postgres import Postgres
@@ -164,6 +164,64 @@ class Regions(Case):
                 self.wait_completed(node)
                 self.assert_removed(marks_in_files(node))
                 self.assert_verifies(cluster, node)
+
+    def join_halfway(self, cluster, *others):
+        """ap-south starts empty without links to `others`, and its transfer from eu-west stalls at the first chunks."""
+        ap = cluster[AP]
+        self.replace_data(ap)
+        for region in others:
+            cluster.network.cut(region, AP)
+
+        def pass_some_bytes():
+            cluster.network.pause_after(EU, AP, 10_000)
+            cluster.network.link(EU, AP).set(PASS, (EU, AP))
+
+        pass_some_bytes()
+        ap.start(wait=False)
+        wait_for(lambda: ap.call("GET", "/sync").body, lambda: marks_in_files(ap) or pass_some_bytes(), PATIENCE, 0.2)
+
+    def fill_crowd(self, node):
+        """Random names keep the snapshot large, and the ticks make the log seem larger."""
+        for first in (0, 500):
+            self.post(node, {"events": [named(f"h{first + i}", os.urandom(150).hex()) for i in range(500)]})
+        for _ in range(20):
+            self.post(node, {"events": [{"eventType": "t", "aggregateType": "tick", "aggregateId": "t"}] * 1000})
+
+    def test_a_snapshot_that_precedes_erasures(self):
+        with Cluster(PROGRAM, network=Network()) as cluster:
+            eu, _, ap = cluster
+            self.declare(cluster)
+            self.fill_crowd(eu)
+            cluster.wait_converged(PATIENCE)
+            self.join_halfway(cluster, US)
+            cluster.network.link(US, AP).heal()
+            wait_for("the second region's link", lambda: cluster[US].peer(AP)["reach"] == "direct", PATIENCE)
+            erased = [f"h{i}" for i in range(20)]
+            for hero in erased:
+                self.erase(eu, hero)
+            wait_for("the hold", lambda: self.status(eu, "h0").get("waitsFor") == "snapshot")
+            self.assertEqual(self.status(eu, "h0")["awaitedRegions"], [AP])
+            cluster.network.heal()
+            wait_for("the region serves", lambda: (code := ap.call("GET", "/state/hero/h0").status) != 503 and
+                     self.assertEqual(code, 410) is None, PATIENCE, every=0.01)
+            self.assertIn("snapshot_confirmed", ap.log())
+            self.assertNotIn("ended the transfer", ap.call("GET", "/sync").body.decode() + ap.log())
+            for node in cluster:
+                for hero in erased:
+                    self.wait_completed(node, hero)
+                self.assertEqual(set(marks_in_files(node)), {f"h{i}" for i in range(20, 1000)})
+
+    def test_an_abandoned_snapshot_leaves_no_file(self):
+        """us-east lacks the players, so ap-south copies its log when eu-west becomes unreachable."""
+        with Cluster(PROGRAM, network=Network()) as cluster:
+            eu, _, ap = cluster
+            self.declare(cluster)
+            cluster.network.isolate(US)
+            self.fill_crowd(eu)
+            self.join_halfway(cluster, US)
+            cluster.network.cut(EU, AP)
+            cluster.network.link(US, AP).heal()
+            wait_for("the file is removed", lambda: not marks_in_files(ap), PATIENCE)
 
     def test_snapshots_and_logs_that_regions_have_set_aside(self):
         """Two regions return to a state that the other log no longer reaches, so each sets its log aside."""
