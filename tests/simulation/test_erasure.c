@@ -435,6 +435,7 @@ static void test_a_snapshot_finishes_while_players_are_erased(void **state) {
     sim_run(world, 100);
     const uint32_t sender = begin_snapshot(world, 0);
     const uint64_t began_ms = world->now_ms;
+    const uint64_t position = world->nodes[sender].core->log.position;
     limit_snapshot(world, 2000);
     for (; transfer(world)->active && erased < CROWD / 2; erased++) {
         assert_string_equal(transfer(world)->trouble, "");
@@ -444,6 +445,9 @@ static void test_a_snapshot_finishes_while_players_are_erased(void **state) {
         sim_run(world, 200);
         if (erased == 5) {
             assert_held(world, sender, "p1", GS_ERASURE_AWAITS_SNAPSHOT, C);
+        } else if (erased == 50) { /* retention must leave the means to rebuild the snapshot's states */
+            RUN_UNTIL(world, 2000, world->nodes[sender].pending_truncation != NULL);
+            assert_in_range(world->nodes[sender].pending_truncation->rewind_position, 1, position);
         }
     }
     assert_int_equal(world->installed, 1);
@@ -462,6 +466,26 @@ static void test_a_late_second_region_does_not_contradict_the_sender(void **stat
     sim_set_links(world, &world->nodes[C], 1U << B, false);
     RUN_UNTIL(world, 120000, transfer(world)->second_tries > 2 || transfer(world)->trouble[0] != '\0');
     assert_string_equal(transfer(world)->trouble, "");
+    finish_snapshot(world, 1);
+}
+
+/* The late write changes the aggregate's version, but not its leaf. The sender therefore gives that version, and the
+ * receiver counts the write again. */
+static void test_an_erased_aggregate_changes_during_a_snapshot(void **state) {
+    struct sim_world *world = open_aged(CROWD);
+    (void)state;
+    world->links[A][B].slow_ms = 5000;
+    erase(world, A, "p0");
+    assert_int_equal(sim_session_write(world, B, "p0", NAME("late")), 0);
+    assert_int_equal(begin_snapshot(world, 1U << B), A);
+    limit_snapshot(world, 1);
+    world->links[A][B].slow_ms = 0;
+    RUN_UNTIL(world, 10000, gs_cell_find(world->nodes[A].core, text(SIM_THING), text("p0"))->version == 3);
+    limit_snapshot(world, 0);
+    RUN_UNTIL(world, 60000, world->installed == 1);
+    sim_sessions_isolate(world, C, false);
+    RUN_UNTIL(world, 60000, is_whole(world));
+    sim_sessions_restart(world, C);
     finish_snapshot(world, 1);
 }
 
@@ -651,6 +675,7 @@ int main(int argc, char **argv) {
         cmocka_unit_test(test_a_return_needs_no_snapshot),
         cmocka_unit_test(test_a_snapshot_finishes_while_players_are_erased),
         cmocka_unit_test(test_a_late_second_region_does_not_contradict_the_sender),
+        cmocka_unit_test(test_an_erased_aggregate_changes_during_a_snapshot),
         cmocka_unit_test(test_a_stalled_receiver_delays_no_erasure_for_long),
         cmocka_unit_test(test_a_slow_receiver_delays_no_erasure_for_ever),
         cmocka_unit_test(test_seeded_runs),

@@ -184,7 +184,8 @@ static int report_start(struct gs_core *core, struct gs_update *update) {
     erasures->has_started = true;
     gs_foreign_erasures_note_checkpoint(core);
     for (uint32_t i = 0; error == 0 && i < erasures->all.count; i++) {
-        error = gs_erasure_kept(core, erasures->all.cells[i]);
+        struct gs_cell *cell = erasures->all.cells[i];
+        error = cell->behind ? request_checkpoint(core, cell) : gs_erasure_kept(core, cell);
     }
     for (uint32_t i = 0; error == 0 && i < erasures->cut_count; i++) {
         error = report(&update->erased, &update->erased_count, &update->erased_capacity, erasures->cut[i].name);
