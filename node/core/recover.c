@@ -268,6 +268,9 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
     if (strcmp(name, GS_NOTE_LOST_DISMISSALS) == 0) {
         return gs_lost_copies_recover(core, bytes);
     }
+    if (strncmp(name, GS_NOTE_LOST_MARKS, strlen(GS_NOTE_LOST_MARKS)) == 0) {
+        return gs_lost_copies_recover_marks(core, bytes);
+    }
     int error = gs_forks_recover(core, name, bytes);
     error = error != 0 ? error : gs_decision_recover(core, name, bytes);
     error = error != 0 ? error : gs_import_recover(core, name, bytes);
@@ -352,6 +355,7 @@ int gs_core_start(struct gs_core *core) {
     }
     error = gs_decisions_start(core);
     error = error != 0 ? error : gs_held_start(core);
+    error = error != 0 ? error : gs_lost_copies_start(core);
     if (error != 0) {
         return error;
     }

@@ -162,6 +162,32 @@ static void test_a_settled_event_spreads(void **state) {
     assert_true(pair->returned.core->import->items[9].done);
 }
 
+static size_t size_of(const struct core_fixture *fixture, const char *prefix) {
+    size_t size = 0;
+    for (uint32_t i = 0; i < CORE_NOTES_MAX; i++) {
+        size += strncmp(fixture->notes[i].name, prefix, strlen(prefix)) == 0 ? fixture->notes[i].bytes.length : 0;
+    }
+    return size;
+}
+
+static void test_saving_settled_events_does_not_write_their_records_again(void **state) {
+    struct pair *pair = *state;
+    const size_t stored = pair->list->length;
+    for (uint32_t i = 0; i < EVENTS - 1; i++) {
+        settle(&pair->returned, i);
+        assert_int_equal(gs_lost_copies_save(pair->returned.core), 0);
+        core_tick(&pair->returned, 0);
+        assert_int_equal(pair->list->length, stored); /* it would grow by the marks */
+        assert_in_range(size_of(&pair->returned, GS_NOTE_LOST_MARKS), 1, 64);
+    }
+    restart(&pair->returned);
+    assert_int_equal(gs_import_listed_count(pair->returned.core), 1);
+    settle(&pair->returned, EVENTS - 1);
+    core_tick(&pair->returned, OFFER_MS);
+    restart(&pair->returned);
+    assert_int_equal(size_of(&pair->returned, GS_NOTE_IMPORT) + size_of(&pair->returned, GS_NOTE_LOST_MARKS), 0);
+}
+
 static void test_a_list_of_settled_events_becomes_a_dismissal(void **state) {
     struct pair *pair = *state;
     exchange(&pair->returned, &pair->other);
@@ -237,6 +263,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_copy_is_fetched_once_and_is_only_listed, open_pair, close_pair),
         cmocka_unit_test_setup_teardown(test_a_dismissal_spreads_and_outlasts_an_outdated_list, open_pair, close_pair),
         cmocka_unit_test_setup_teardown(test_a_settled_event_spreads, open_pair, close_pair),
+        cmocka_unit_test_setup_teardown(test_saving_settled_events_does_not_write_their_records_again, open_pair,
+                                        close_pair),
         cmocka_unit_test_setup_teardown(test_a_list_of_settled_events_becomes_a_dismissal, open_pair, close_pair),
         cmocka_unit_test_setup_teardown(test_a_later_snapshot_may_lack_the_key_of_a_retry, open_pair, close_pair),
         cmocka_unit_test_setup_teardown(test_a_region_that_makes_the_list_again_drops_its_copy, open_pair, close_pair),

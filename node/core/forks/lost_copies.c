@@ -167,33 +167,33 @@ static int offer(const struct gs_import *import, gs_peer peer, struct gs_update 
     return send_body(peer, &body, update);
 }
 
-/* Tells all peers which events of a note are no longer listed. [first, end) are its items. */
-static int tell_settled(const struct gs_core *core, const struct gs_import_item *first,
-                        const struct gs_import_item *end, struct gs_update *update) {
-    const struct gs_import_note *note = &core->import->notes[first->note];
+/* Writes the message that says which events of a note are no longer listed. [first, end) are its items. */
+static void write_marks(const struct gs_import_note *note, const struct gs_import_item *first,
+                        const struct gs_import_item *end, struct gs_buffer *out) {
     const size_t size = ((size_t)note->event_count + 7) / 8;
     uint8_t *bits = calloc(size, 1);
-    int error = bits != NULL ? 0 : GS_ENOMEM;
-    for (const struct gs_import_item *item = first; error == 0 && item < end; item++) {
+    for (const struct gs_import_item *item = first; item < end; item++) {
         bits[item->position / 8] |= (uint8_t)(item->done << item->position % 8);
     }
-    for (uint32_t i = 0; error == 0 && size <= PART_BYTES && i < core->peers.count; i++) {
-        struct gs_buffer body = {0};
-        gs_write_array(&body, 4);
-        gs_write_uint(&body, SETTLED);
-        gs_write_bin(&body, note->id, GS_LIST_ID_SIZE);
-        gs_write_uint(&body, note->event_count);
-        gs_write_bin(&body, bits, size);
-        error = send_body(core->peers.list[i].id, &body, update);
-    }
+    gs_write_array(out, 4);
+    gs_write_uint(out, SETTLED);
+    gs_write_bin(out, note->id, GS_LIST_ID_SIZE);
+    gs_write_uint(out, note->event_count);
+    gs_write_bin(out, bits, size);
     free(bits);
-    return error;
+}
+
+/* Takes `bytes`. */
+static int save_marks(struct gs_core *core, const uint8_t id[GS_LIST_ID_SIZE], struct gs_buffer *bytes) {
+    char name[GS_NOTE_NAME_MAX + 1] = GS_NOTE_LOST_MARKS;
+    sodium_bin2hex(name + strlen(GS_NOTE_LOST_MARKS), 2 * GS_LIST_ID_SIZE + 1, id, GS_LIST_ID_SIZE);
+    return gs_update_note(&core->later, name, bytes);
 }
 
 /* A note is deleted with its last listed event, so dismissals must then replace its marks. */
 static int review_note(struct gs_core *core, const struct gs_import_item *first, const struct gs_import_item *end,
                        struct gs_update *update) {
-    const struct gs_import_note *note = &core->import->notes[first->note];
+    struct gs_import_note *note = &core->import->notes[first->note];
     bool was_listed = false;
     bool has_changed = false;
     ptrdiff_t done = 0;
@@ -210,9 +210,20 @@ static int review_note(struct gs_core *core, const struct gs_import_item *first,
         error = is_last ? add_dismissal(&core->import->copies, &dismissal, &has_changed) : 0;
     }
     error = error == 0 && has_changed ? save_dismissals(core) : error;
+    if (error == 0 && note->is_unsaved && done < end - first) {
+        struct gs_buffer bytes = {0};
+        note->is_unsaved = false;
+        write_marks(note, first, end, &bytes);
+        error = save_marks(core, note->id, &bytes);
+    }
     error = error == 0 && note->is_unsaved ? gs_import_save_note(core, first->note) : error;
-    const bool tells = update != NULL && done > 0 && is_offered(note);
-    return error == 0 && tells ? tell_settled(core, first, end, update) : error;
+    const bool tells = update != NULL && done > 0 && is_offered(note) && note->event_count <= 8 * PART_BYTES;
+    for (uint32_t i = 0; error == 0 && tells && i < core->peers.count; i++) {
+        struct gs_buffer body = {0};
+        write_marks(note, first, end, &body);
+        error = send_body(core->peers.list[i].id, &body, update);
+    }
+    return error;
 }
 
 /* Without `update`, this tells no peer. */
@@ -347,22 +358,51 @@ static int take_part(struct gs_core *core, gs_peer peer, struct gs_reader *reade
     return error != 0 ? error : apply_dismissals(core);
 }
 
-static int take_settled(struct gs_core *core, struct gs_reader *reader) {
-    struct gs_import *import = core->import;
-    uint8_t id[GS_LIST_ID_SIZE];
-    gs_read_bin_exact(reader, id, sizeof id);
+/* Returns true if a note has the id. A stored note of a fork lists nothing until its events have been tried again. */
+static bool apply_marks(struct gs_import *import, struct gs_reader *reader, bool is_stored,
+                        uint8_t ret_id[GS_LIST_ID_SIZE]) {
+    gs_read_bin_exact(reader, ret_id, GS_LIST_ID_SIZE);
     const uint64_t count = gs_read_u32(reader, UINT32_MAX);
     const struct gs_slice bits = gs_read_bin(reader, PART_BYTES);
-    const struct gs_import_note *note = reader->error == 0 ? find_note(import, id) : NULL;
-    const bool fits = note != NULL && is_offered(note) && note->event_count == count && bits.length == (count + 7) / 8;
-    for (uint32_t i = 0; fits && i < import->item_count; i++) {
+    bool is_found = false;
+    for (uint32_t i = 0; reader->error == 0 && bits.length == (count + 7) / 8 && i < import->item_count; i++) {
         struct gs_import_item *item = &import->items[i];
-        if (&import->notes[item->note] == note && !item->done && gs_import_is_only_listed(item) &&
-            (bits.bytes[item->position / 8] >> item->position % 8 & 1) != 0) {
+        struct gs_import_note *note = &import->notes[item->note];
+        const bool fits = note->event_count == count && memcmp(note->id, ret_id, GS_LIST_ID_SIZE) == 0;
+        const bool is_marked = fits && !item->done && (bits.bytes[item->position / 8] >> item->position % 8 & 1) != 0;
+        if (is_marked && is_offered(note) && gs_import_is_only_listed(item)) {
             gs_import_settle(import, item);
+        } else if (is_marked && is_stored && !note->is_suspension) {
+            item->done = note->is_unsaved = true;
+            import->untried--;
         }
+        is_found = is_found || fits;
     }
-    return fits && note->is_unsaved ? review_notes(core, NULL) : 0;
+    return is_found;
+}
+
+int gs_lost_copies_recover_marks(struct gs_core *core, struct gs_slice bytes) {
+    gs_buffer_append(&core->import->copies.marks, bytes.bytes, bytes.length);
+    return 0;
+}
+
+int gs_lost_copies_start(struct gs_core *core) {
+    struct gs_buffer *marks = &core->import->copies.marks;
+    struct gs_reader reader;
+    int error = 0;
+    gs_reader_init(&reader, marks->bytes, marks->length);
+    while (error == 0 && reader.error == 0 && reader.at != reader.end) {
+        uint8_t id[GS_LIST_ID_SIZE] = {0};
+        (void)gs_read_array(&reader, 4);
+        (void)gs_read_uint(&reader);
+        error = apply_marks(core->import, &reader, true, id) ? 0 : save_marks(core, id, &(struct gs_buffer){0});
+    }
+    gs_buffer_close(marks);
+    return error;
+}
+
+static int take_settled(struct gs_core *core, struct gs_reader *reader) {
+    return apply_marks(core->import, reader, false, (uint8_t[GS_LIST_ID_SIZE]){0}) ? review_notes(core, NULL) : 0;
 }
 
 int gs_lost_copies_receive(struct gs_core *core, gs_peer peer, struct gs_slice body, struct gs_update *update) {
@@ -381,5 +421,6 @@ int gs_lost_copies_receive(struct gs_core *core, gs_peer peer, struct gs_slice b
 
 void gs_lost_copies_close(struct gs_core *core) {
     free(core->import->copies.dismissals);
+    gs_buffer_close(&core->import->copies.marks);
     gs_buffer_close(&core->import->copies.received);
 }

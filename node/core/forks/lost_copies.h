@@ -7,7 +7,8 @@
  * A *dismissal* names a note, an origin and a sequence number, which only grows. Dismissals accompany every offer, and
  * outlast their notes, so an outdated copy cannot list a dismissed event again.
  *
- * A single event can also be *settled*. That marks it in its note, and the marks accompany every offer.
+ * A single event can also be *settled*. The *marks* of a note's settled events are a small note of their own, so
+ * that saving them does not write the records again. They accompany every offer.
  *
  * The functions return 0 or GS_ENOMEM. */
 #ifndef GS_NODE_CORE_FORKS_LOST_COPIES_H
@@ -15,6 +16,12 @@
 
 #include "node/core/core.h"
 
+#define GS_NOTE_LOST_MARKS "lost-marks-"
+
+/* Takes the contents of a GS_NOTE_LOST_MARKS. */
+int gs_lost_copies_recover_marks(struct gs_core *core, struct gs_slice bytes);
+/* Applies those marks once all notes are loaded, and deletes the ones whose note is gone. */
+int gs_lost_copies_start(struct gs_core *core);
 /* Takes the contents of GS_NOTE_LOST_DISMISSALS. */
 int gs_lost_copies_recover(struct gs_core *core, struct gs_slice bytes);
 int gs_lost_copies_tick(struct gs_core *core, struct gs_update *update);

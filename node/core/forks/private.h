@@ -74,6 +74,7 @@ struct gs_lost_copies {
     uint64_t offer_mono_ms;
     uint64_t fetch_mono_ms; /* until then, no other note is requested */
     uint8_t wanted[GS_LIST_ID_SIZE];
+    struct gs_buffer marks;    /* the stored marks, until all notes are loaded */
     struct gs_buffer received; /* the beginning of the note `wanted` */
     gs_hash hash;              /* of that whole note */
 };
