@@ -11,6 +11,7 @@ enum {
     READS_MAX = 1024, /* of one step, so that its read transaction is short */
     READ_BYTES_MAX = 4 * 1024 * 1024,
     REWRITES_MAX = 32, /* of one step, because commits wait while the store writes them */
+    SEGMENTS_MAX = 2,  /* that those records are in */
     REWRITE_BYTES_MAX = 128 * 1024
 };
 
@@ -21,7 +22,8 @@ struct step {
     struct gs_base base;
     struct gs_buffer record, stripped;
     struct gs_buffer *rewrites;
-    uint32_t reads, rewrite_count;
+    uint32_t reads, rewrite_count, segment_count;
+    uint64_t segment; /* of the last rewrite */
     size_t read_bytes;
 };
 
@@ -38,7 +40,7 @@ const struct gs_removal *gs_removal_list_find(void *list, const struct gs_event_
 
 static bool is_full(const struct step *step) {
     return step->reads >= READS_MAX || step->read_bytes >= READ_BYTES_MAX || step->rewrite_count >= REWRITES_MAX ||
-           step->rewrites->length >= REWRITE_BYTES_MAX;
+           step->segment_count >= SEGMENTS_MAX || step->rewrites->length >= REWRITE_BYTES_MAX;
 }
 
 /* Adds the replacement of `step->record`, if it needs one. */
@@ -56,6 +58,10 @@ static int strip(struct step *step, uint64_t position) {
     if (changed) {
         gs_store_rewrite_add(step->rewrites, position, gs_slice_make(step->stripped.bytes, step->stripped.length));
         step->rewrite_count++;
+        const struct gs_history_methods *methods = step->reader->methods;
+        const uint64_t segment = methods->last_segment != NULL ? methods->last_segment(step->reader) : 0;
+        step->segment_count += segment != step->segment;
+        step->segment = segment;
     }
     return step->rewrites->failed;
 }

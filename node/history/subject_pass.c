@@ -228,7 +228,8 @@ static int begin(struct gs_subject_pass *pass, struct gs_store *store) {
 struct step {
     struct gs_subject_pass *pass;
     uint64_t position; /* the records up to here need no other change than `rewrites` */
-    uint32_t records, lookups;
+    uint64_t full_at;  /* 0, or the position of the last rewrite that fits */
+    uint32_t records, lookups, rewrite_count;
     struct gs_buffer record, rewrites;
 };
 
@@ -275,8 +276,9 @@ static int on_row(void *context, const struct gs_stored_row *row) {
         row->intact ? gs_erase_subjects_from_record(row->record, pass->erased, &step->record) : GS_ECORRUPT;
     if (error == 0 && step->record.length > 0) {
         gs_store_rewrite_add(&step->rewrites, row->position, gs_slice_make(step->record.bytes, step->record.length));
+        step->full_at = ++step->rewrite_count == GS_REWRITES_AT_ONCE ? row->position : 0;
     }
-    return error != 0 ? error : step->rewrites.failed;
+    return error != 0 ? error : step->full_at > 0 ? STEP_IS_FULL : step->rewrites.failed;
 }
 
 /* Collects the step's rewrites. `*ret_is_busy` tells that the search index has ended the step early. */
@@ -295,9 +297,9 @@ static int read_records(struct step *step, struct gs_store *store, bool *ret_is_
             const uint32_t count = next <= pass->indexed || next <= pass->stored ? 1 : STEP_RECORDS - step->records;
             error = store->methods->inspect(store, next - 1, count, on_row, step, &last);
         }
-        step->position = last >= next ? last : pass->end;
+        step->position = step->full_at > 0 ? step->full_at : last >= next ? last : pass->end;
     }
-    return error;
+    return error == STEP_IS_FULL ? 0 : error;
 }
 
 /* The results of the lookups are valid only for later positions. */

@@ -70,6 +70,9 @@ struct gs_history_methods {
     /* NULL: nobody takes entries out. Else people drop months of events from the index: it has those of the time's
      * month from the record at `ret_position` on (UINT64_MAX: none). May read all entries of a month. */
     int (*entries_from)(struct gs_history_reader *reader, gs_hlc clock, uint64_t *ret_position);
+    /* Identifies the segment (segments.h) that the reader has opened last, or returns 0. The replacement of a record
+     * rewrites its whole segment. NULL if the engine has no segments. */
+    uint64_t (*last_segment)(struct gs_history_reader *reader);
     /* Appends the record that holds event `seq` of `origin`, or the next one if there is none. `ret_position`
      * (optional): where it is. GS_ENOTFOUND. */
     int (*origin_record)(struct gs_history_reader *reader, const gs_origin *origin, uint64_t seq,

@@ -4,6 +4,7 @@
 #include "node/history/erase.h"
 #include "node/history/subject_pass.h"
 #include "node/store/finder/finder.h"
+#include "node/store/log/rewrite.h"
 #include "node/store/note_place.h"
 #include "node/store/notes.h"
 #include "node/store/shared.h"
@@ -367,7 +368,11 @@ static void test_a_pass_continues_after_a_restart(void **state) {
     for (uint32_t round = 0; round < 3; round++) {
         erase(fixture, 2 * round, 0);
         struct gs_subject_pass pass = begin_pass(fixture);
-        assert_int_equal(run_steps(fixture, &pass, 4, true), 0);
+        while (pass.position <= RECORDS / 2) {
+            const uint32_t before = unremoved(fixture);
+            assert_int_equal(run_steps(fixture, &pass, 1, true), 0);
+            assert_in_range(before - unremoved(fixture), 0, GS_REWRITES_AT_ONCE);
+        }
         const uint32_t reached = (uint32_t)pass.position;
         gs_subject_pass_reset(&pass);
         assert_true(reached > RECORDS / 2 && unremoved(fixture) > 0);

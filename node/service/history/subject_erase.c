@@ -30,7 +30,7 @@
 enum {
     BODY_DEPTH_MAX = 4,
     RECORDS_MAX = 10000,             /* looked through by one request … */
-    REWRITE_BYTES_MAX = 1024 * 1024, /* … and rewritten: a commit waits so long */
+    REWRITE_BYTES_MAX = 1024 * 1024, /* … and rewritten */
     SCRUB_TRIES = 100,
     SCRUB_PAUSE_MS = 20
 };
@@ -181,8 +181,7 @@ static int rewrite(struct gs_request *request, struct gs_response *response, str
         return gs_fault_set(fault, GS_ENOMEM);
     }
     command->request.rewrite.subject = piece->rewrites.length == 0 ? piece->subject : (struct gs_slice){0};
-    command->request.rewrite.records = piece->rewrites;
-    piece->rewrites = (struct gs_buffer){0};
+    gs_store_rewrite_take(&piece->rewrites, &command->request.rewrite.records);
     return gs_await_command(request, command, after_rewrite);
 }
 

@@ -299,6 +299,10 @@ static int add_month(struct reader *reader, int number, uint64_t *ret_from) {
     return error;
 }
 
+static uint64_t last_segment(struct gs_history_reader *base) {
+    return gs_pg_log_opened(reader_of(base)->link);
+}
+
 static int entries_from(struct gs_history_reader *base, gs_hlc clock, uint64_t *ret_position) {
     struct reader *reader = reader_of(base);
     int number = 0;
@@ -434,6 +438,7 @@ static const struct gs_history_methods methods = {
     .version = version,
     .entries = entries,
     .entries_from = entries_from,
+    .last_segment = last_segment,
     .origin_record = origin_record,
     .state = state,
     .removed_version = removed_version,

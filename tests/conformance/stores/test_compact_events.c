@@ -533,6 +533,40 @@ static uint64_t find_rewrites(struct pair *pair, int layout, uint32_t aggregate)
     return positions;
 }
 
+/* Commits wait for a step, and each segment is written whole. */
+static void test_a_step_of_an_erasure_rewrites_at_most_two_segments(void **state) {
+    enum { SEGMENTS = 8 };
+    struct pair *pair = *state;
+    struct gs_store *store = pair->fixtures[COMPACT]->store;
+    struct gs_history_reader *reader = NULL;
+    uint32_t total = 0;
+    for (int i = 0; i < SEGMENTS; i++) {
+        befriend(pair, 0, 3);
+        store_fixture_write_segments(store);
+    }
+    assert_int_equal(strtoull(ask(pair, COMPACT, "SELECT count(*) FROM log_segments"), NULL, 10), SEGMENTS);
+    const struct test_author *author = &pair->authors[0];
+    const struct gs_erased_state erased = {.type = type_of(0), .id = text(ids[0]), .version = SEGMENTS};
+    const struct gs_removal removal = gs_removal_sign(&author->keys, &author->cluster, erased.type, erased.id);
+    assert_int_equal(store->methods->open_history(store, &reader), 0);
+    assert_int_equal(reader->methods->begin(reader), 0);
+    for (struct gs_removal_walk walk = {0}; !walk.is_done;) {
+        struct gs_buffer rewrites = {0};
+        struct gs_reader list;
+        uint32_t count = 0;
+        assert_int_equal(gs_removal_walk_step(&walk, reader, &erased, &removal, 1, &rewrites), 0);
+        for (gs_reader_init(&list, rewrites.bytes, rewrites.length); list.at < list.end; count++) {
+            (void)gs_read_uint(&list);
+            (void)gs_read_bin(&list, SIZE_MAX);
+        }
+        assert_in_range(count, 0, 2);
+        total += count;
+        gs_buffer_close(&rewrites);
+    }
+    reader->methods->close(reader);
+    assert_int_equal(total, SEGMENTS);
+}
+
 static void test_an_erasure_reads_a_month_only_if_one_was_dropped(void **state) {
     struct pair *pair = *state;
     for (int i = 0; i < 3; i++) {
@@ -635,6 +669,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_labels_of_a_dropped_month_are_removed, setup, teardown),
         cmocka_unit_test_setup_teardown(test_retention_drops_empty_months_without_waiting_for_a_reader, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(test_a_step_of_an_erasure_rewrites_at_most_two_segments, setup, teardown),
         cmocka_unit_test_setup_teardown(test_an_erasure_reads_a_month_only_if_one_was_dropped, setup, teardown),
         cmocka_unit_test_setup_teardown(test_an_erasure_finds_a_dropped_month_after_retention_and_an_older_month, setup,
                                         teardown),

@@ -62,6 +62,10 @@ static void close_opened(struct opened *opened) {
     opened->last = 0;
 }
 
+uint64_t gs_pg_log_opened(const struct gs_pg_link *link) {
+    return link->opened != NULL ? link->opened->records.last : 0;
+}
+
 void gs_pg_log_forget(struct gs_pg_link *link) {
     if (link->opened != NULL) {
         close_opened(&link->opened->records);

@@ -12,6 +12,8 @@ struct gs_postgres;
  * segments. A record of a damaged segment is a row whose checksum does not match. Damaged lists are absent. */
 int gs_pg_log_run(struct gs_pg_link *link, const char *name, const struct gs_pg_parameters *parameters,
                   PGresult **ret_result);
+/* The last position of the segment whose records the link has opened last, or 0. */
+uint64_t gs_pg_log_opened(const struct gs_pg_link *link);
 /* Frees the segment that the link has opened last. */
 void gs_pg_log_forget(struct gs_pg_link *link);
 
