@@ -35,7 +35,7 @@ static bool has_standbys(struct gs_store *store) {
            is_shared;
 }
 
-static int print_result(const struct gs_cut_report *report, bool is_truncated, const char *aside, bool yes) {
+static int print_result(const struct gs_cut_report *report, bool is_truncated, bool yes) {
     gs_print("%" PRIu64 " batches are affected; the first is record %" PRIu64 ".\n", report->ours, report->first);
     if (!yes) {
         gs_print("Nothing was changed. If no other region has applied the first batch, copy the store and run this "
@@ -44,10 +44,7 @@ static int print_result(const struct gs_cut_report *report, bool is_truncated, c
         gs_print("Done: the node will start as a new incarnation, and write their events again.\n");
     }
     if (is_truncated) {
-        gs_print("The log is truncated, so the node will replace it with a snapshot from another region.\n");
-    }
-    if (aside[0] != '\0') {
-        gs_print("The log was moved to %s.\n", aside);
+        gs_print("The log is truncated, so the node will load its states from another region.\n");
     }
     return yes ? 0 : 1;
 }
@@ -55,7 +52,6 @@ static int print_result(const struct gs_cut_report *report, bool is_truncated, c
 int gs_salvage_rejected(struct gs_store *store, const char *data_dir, const struct gs_trust *trust,
                         const struct gs_head *first, bool yes) {
     char directory[PATH_MAX];
-    char aside[GS_STORE_ASIDE_MAX] = "";
     struct gs_note_place notes = {.store = store, .directory = directory};
     struct gs_cut_report report = {0};
     const bool is_truncated = store->log_base.position > 0;
@@ -68,17 +64,20 @@ int gs_salvage_rejected(struct gs_store *store, const char *data_dir, const stru
         return gs_cli_fail("salvage", "%s is missing or not writable: --data-dir must be the node's GS_DATA_DIR",
                            directory);
     }
-    error = error != 0 ? error : gs_withdraw_batches(store, yes ? &notes : NULL, trust, first, &report, aside);
+    error = error != 0 ? error : gs_withdraw_batches(store, yes ? &notes : NULL, trust, first, &report);
     if (error == GS_EUNTRUSTED) {
         return gs_cli_fail("salvage", GS_VERIFY_LACKS_KEY);
     }
     if (error == GS_EINVAL) {
         return gs_cli_fail("salvage", "another region has applied that batch, so its events must not be written again");
     }
+    if (error == GS_EUNSUPPORTED) {
+        return gs_cli_fail("salvage", "the history index is damaged: run globalstate verify --repair first");
+    }
     if (error != 0) {
         return gs_cli_fail("salvage", "%s",
                            error == GS_ENOTFOUND ? "no batch of the log begins with that origin and sequence number"
                                                  : gs_error_message(error));
     }
-    return print_result(&report, is_truncated, aside, yes);
+    return print_result(&report, is_truncated, yes);
 }

@@ -80,9 +80,9 @@ struct gs_store_engine {
      * node's own disk. */
     int (*open_shared)(const char *url, bool is_writer, struct gs_shared **ret_shared);
 
-    /* Does one bounded step of removing erased data from archived copies of the log (gs_store_methods.set_aside),
+    /* Does one bounded step of removing erased data from the copies of the log that releases up to 0.8 have set aside,
      * on a separate connection. Returns GS_ENOTFOUND when all copies are finished. After any other error, which
-     * `problem` may explain, the step can be repeated. NULL if the engine never archives a log. */
+     * `problem` may explain, the step can be repeated. NULL if the engine has no such copies. */
     int (*strip_asides)(const char *location, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor,
                         struct gs_problem *problem);
 

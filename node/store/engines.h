@@ -46,6 +46,7 @@ int gs_postgres_dump(const char *url, const char *to, struct gs_problem *problem
 extern const struct gs_restore_methods gs_sqlite_restore, gs_postgres_restore;
 extern const struct gs_conversion_methods gs_postgres_conversion;
 
+bool gs_sqlite_has_asides(const char *path);
 int gs_sqlite_strip_asides(const char *path, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor,
                            struct gs_problem *problem);
 int gs_postgres_strip_asides(const char *url, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor,

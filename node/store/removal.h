@@ -45,8 +45,7 @@ struct gs_removal_methods {
     int (*mark)(struct gs_store *store, const struct gs_erased_state *states, uint32_t count);
 };
 
-/* The erased data that gs_store_engine.strip_asides removes from archived copies of the log
- * (gs_store_methods.set_aside). */
+/* The erased data that gs_store_engine.strip_asides removes from archived copies of the log. */
 struct gs_aside_removal {
     const struct gs_erased_state *states;
     uint32_t count;

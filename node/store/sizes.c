@@ -1,15 +1,23 @@
 #include "node/store/sizes.h"
 
 #include "node/store/engine.h"
+#include "node/store/engines.h"
 
 #include <globalstate/codec.h>
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+static atomic_bool has_old_log;
+
+bool gs_sizes_found_old_log(void) {
+    return has_old_log;
+}
 
 static enum gs_size_kind kind_of(const char *name) {
     static const struct {
@@ -28,6 +36,7 @@ static enum gs_size_kind kind_of(const char *name) {
 }
 
 void gs_sizes_add(struct gs_sizes *sizes, const char *name, bool is_file, uint64_t bytes) {
+    sizes->has_old_log |= !is_file && strstr(name, "delta_log_aside_") == name;
     const bool is_named =
         sizes->count < GS_SIZES_MAX - 1 && strlen(name) <= GS_SIZE_NAME_MAX && gs_utf8_valid(name, strlen(name));
     name = is_named ? name : "(others)";
@@ -99,6 +108,7 @@ int gs_sizes_measure(const char *url, const char *directory, struct gs_sizes *re
     if (folder != NULL) {
         closedir(folder);
     }
+    has_old_log = file != NULL ? gs_sqlite_has_asides(file) : sizes.has_old_log;
     *ret_sizes = sizes;
     return 0;
 }

@@ -12,6 +12,7 @@ enum gs_size_kind { GS_SIZE_HISTORY, GS_SIZE_AUDIT, GS_SIZE_STATES, GS_SIZE_OTHE
 /* Zero-initialize it. When it is full, further items are added to the last one. */
 struct gs_sizes {
     uint32_t count;
+    bool has_old_log; /* among the tables */
     struct gs_size {
         char name[GS_SIZE_NAME_MAX + 1];
         bool is_file; /* a file or folder of the node; otherwise a table, with its partitions and indexes */
@@ -23,5 +24,7 @@ struct gs_sizes {
 void gs_sizes_add(struct gs_sizes *sizes, const char *name, bool is_file, uint64_t bytes);
 /* Measures the store at `url` and the data directory. It blocks. Returns 0, or the error of the database server. */
 int gs_sizes_measure(const char *url, const char *directory, struct gs_sizes *ret_sizes);
+/* True if the latest measurement has found a log that a release up to 0.8 has set aside. Any thread may call it. */
+bool gs_sizes_found_old_log(void);
 
 #endif

@@ -55,8 +55,6 @@ struct gs_stored_row {
 };
 typedef int (*gs_store_row_fn)(void *context, const struct gs_stored_row *row);
 
-enum { GS_STORE_ASIDE_MAX = 4096 + 40 }; /* the longest path, and what is added to it */
-
 struct gs_store_methods {
     const char *name; /* "sqlite", "postgres", "memory" */
 
@@ -142,11 +140,9 @@ struct gs_store_methods {
      * the log, and otherwise the errors of `cut`. */
     int (*rewind)(struct gs_store *store, const struct gs_rewind *rewind);
 
-    /* NULL: the engine cannot. Copies the log to where nothing of this program writes any more, then makes the store an
-     * empty one, durably; ended in between, it can be done again. `ret_where` names the copy: for SQLite a store of its
-     * own, for PostgreSQL a table beside (and one with its base). No reader of the past is open; afterwards the
-     * store may only be closed. GS_ESTORE (no room for the copy), GS_EIO. */
-    int (*set_aside)(struct gs_store *store, uint64_t now_ms, char ret_where[GS_STORE_ASIDE_MAX]);
+    /* Deletes the log, its base and all that is derived from them, durably, all or nothing. The notes remain. No reader
+     * of the past is open; afterwards the store may only be closed. GS_ESTORE, GS_EIO. NULL if the engine cannot. */
+    int (*clear)(struct gs_store *store);
 
     /* One step of removing what the log no longer needs (node/model/truncation.h, node/store/log/truncate.h):
      * records, what the index has of them, kept states that only they made worth keeping; and the base moves. All of it

@@ -157,7 +157,7 @@ def wait_replicated(regions):
     wait_for_progress("equal vectors", agree, PATIENCE, 0.2)
 
 
-def suspended(regions):
+def suspended(regions, before_isolation=lambda: None, before_kill=lambda: None):
     """The victim has unreplicated writes that merge, and LOST_WRITES writes to an aggregate whose home it was."""
     heir, other, victim = regions
     use_database(regions)
@@ -170,18 +170,40 @@ def suspended(regions):
     victim.insist("PATCH", "/state/account/a", patch(increment("/n")), {"Idempotency-Key": "replicated"})
     for node in regions:
         regions.ledger.write(node, 2, BATCH_SIZE)
+    before_isolation()
     wait_replicated(regions)
     heir.kill()
     other.kill()
     for number in range(LOST_WRITES):
         regions.ledger.write(victim, 1, 20)
         victim.insist("PATCH", "/state/account/a", patch(increment("/n")), {"Idempotency-Key": f"lost{number}"})
+    before_kill()
     victim.kill()
     heir.launch()
     other.launch()
     heir.insist_on_command("suspend", victim.region, "--stopped")
     regions.ledger.write(heir, 2, 20)
     wait_replicated(regions)
+
+
+def suspended_without_rewind_point(regions):
+    """The victim's log is also truncated, and its checkpoint has the unreplicated writes, so it needs a snapshot."""
+    victim = regions.victim
+
+    def checkpoint_lost_writes():
+        restart(victim)
+        wait_for_progress("the checkpoint", lambda: query(
+            regions, "SELECT 1 FROM checkpoints WHERE low >= (SELECT max(position) FROM delta_log)"), PATIENCE)
+    suspended(regions, lambda: truncate_log(regions, victim), checkpoint_lost_writes)
+    assert query(regions, "DELETE FROM kept_entries WHERE journal = 2 RETURNING 1"), "the store has no rewind point"
+    victim.extra["GS_BOOTSTRAP_EVENTS"] = "1"  # It would otherwise copy the short log of a peer.
+
+
+def query(regions, text):
+    if regions.server:
+        return regions.server.query("SET search_path = global_state; " + text, regions.database)
+    with contextlib.closing(sqlite3.connect(regions.victim.data + "/globalstate.db")) as database, database:
+        return database.execute(text).fetchall()
 
 
 def take_notes_from_store(regions):

@@ -35,6 +35,7 @@ ON_BOTH_STORES = {
     "upgrade": Procedure(serving.upgrade, preparations.released, needs_directory=True),
     "join": Procedure(serving.join, preparations.before_join, 2),
     "return": Procedure(serving.come_back, preparations.suspended, 3),
+    "return-snapshot": Procedure(serving.come_back, preparations.suspended_without_rewind_point, 3),
     "migration": Procedure(serving.come_back, preparations.merging_with_note_files, 3, needs_directory=True),
 }
 REPLACEMENTS = {

@@ -319,6 +319,7 @@ release_tests = {
     ['upgrade', upgrade_script, [build_root, 'FromPrevious']],
     ['admission', files('compatibility/test_admission.py'), [build_root, 'Previous']],
     ['foreign_directory_upgrade', files('storage/test_foreign_directory.py'), ['Previous']],
+    ['removal_upgrade_0_8', files('history/test_removal.py'), [globalstate_exe, 'Release08']],
     ['return_upgrade', files('membership/test_return.py'), ['Previous']],
     ['differential', differential_script, [build_root, 'Previous']],
     ['programs_lua', programs_script, [build_root, 'Previous.test_stored_lua', 'Detection']],

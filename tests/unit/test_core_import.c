@@ -238,8 +238,8 @@ static void test_a_cut_endorses_a_last_signature_that_a_relay_has_corrupted(void
         gs_buffer_close(&record);
     }
     const struct gs_cut cut = {.origin = fixture->authors[1].origin, .seq = 1, .found = true};
-    assert_int_equal(gs_cut_log(&place, &cut, &fixture->config, NULL, NULL, NULL, &(struct gs_cut_report){0}, &problem),
-                     0);
+    assert_int_equal(
+        gs_cut_log(&place, &cut, NULL, &fixture->config, NULL, NULL, NULL, &(struct gs_cut_report){0}, &problem), 0);
     assert_int_equal(gs_note_rows_visit(place.store, GS_NOTE_IMPORT, verify_endorsed, fixture, NULL), 1);
     place.store->methods->close(place.store);
     gs_store_remove_files(url);

@@ -86,7 +86,7 @@ static int with_core(struct gs_recovery *s, enum gs_recovery_event event) {
     case GS_ON_SNAPSHOT_INSTALLED:
         return has(s, GS_MARK_FETCH | GS_MARK_GRAFT) ? IMPOSSIBLE : mark(s, GS_MARK_INSTALLED);
     case GS_ON_FETCH_BYPASSED:
-        return has(s, GS_MARK_FETCH) ? mark(s, GS_MARK_SET_ASIDE | GS_MARK_NEEDS_SNAPSHOT) : IMPOSSIBLE;
+        return has(s, GS_MARK_FETCH) ? mark(s, GS_MARK_GRAFTED | GS_MARK_REREAD | GS_MARK_NEEDS_SNAPSHOT) : IMPOSSIBLE;
     case GS_ON_SNAPSHOT_STAGED:
         if (!has(s, GS_MARK_FETCH)) {
             return IMPOSSIBLE;
@@ -193,7 +193,7 @@ static int grafting(struct gs_recovery *s, enum gs_recovery_event event) {
     }
     unmark(s, GS_MARK_GRAFT | GS_MARK_NEEDS_SNAPSHOT);
     mark(s, event != GS_ON_GRAFT_INTERRUPTED ? GS_MARK_GRAFTED : 0);
-    mark(s, event == GS_ON_GRAFT_FAILED ? GS_MARK_SET_ASIDE | GS_MARK_NEEDS_SNAPSHOT : 0);
+    mark(s, event == GS_ON_GRAFT_FAILED ? GS_MARK_REREAD | GS_MARK_NEEDS_SNAPSHOT : 0);
     return end_core(s, GS_PHASE_CLOSING, GS_DO_RELOAD);
 }
 
@@ -217,6 +217,7 @@ static int in_phase(struct gs_recovery *s, enum gs_recovery_event event) {
     case GS_PHASE_WAITING:
         return event == GS_ON_TIMER ? go(s, GS_PHASE_OPENING, GS_DO_OPEN_STORE) : IMPOSSIBLE;
     case GS_PHASE_OPENING:
+        unmark(s, event == GS_ON_OPENED && has(s, GS_MARK_GRAFTED) ? GS_MARK_FETCH | GS_MARK_GRAFT : 0);
         return event == GS_ON_OPENED           ? go(s, GS_PHASE_RECOVERING, GS_DO_RECOVER)
                : event == GS_ON_ATTEMPT_FAILED ? go(s, GS_PHASE_WAITING, GS_DO_RETRY_LATER)
                                                : IMPOSSIBLE;
@@ -444,7 +445,9 @@ static void test_the_answers_describe_the_node(void **unused) {
         assert_int_equal(gs_recovery_is_store_usable(node->state), has_core && !has(&node->state, GS_MARK_OUTAGE));
         assert_int_equal(gs_recovery_is_ending(node->state), (node->parts & (FAILED | STOPPED)) != 0);
         assert_int_equal(gs_recovery_is_replacing_checkpoint(node->state), stage != 0);
-        assert_int_equal(stage & (stage - 1), 0);
+        /* An abandoned fetch keeps its mark until the next recovery, because its core is still empty. */
+        const unsigned current = stage & ~(node->state.phase != GS_PHASE_RECOVERING ? (unsigned)GS_MARK_GRAFTED : 0);
+        assert_int_equal(current & (current - 1), 0);
     }
 }
 
@@ -514,6 +517,18 @@ static void test_only_its_completion_ends_pending_work(void **unused) {
     }
 }
 
+/* The log is not copied, so no other event may cause its deletion. */
+static void test_the_log_is_emptied_only_right_after_the_peers_have_confirmed_it(void **unused) {
+    (void)unused;
+    for (const struct node *node = reachable; node < reachable + reachable_count; node++) {
+        for (enum gs_recovery_event event = 0; event < GS_RECOVERY_EVENTS; event++) {
+            const unsigned marks = can_occur(*node, event) ? after(*node, event).state.marks : 0;
+            assert_true((marks & ~node->state.marks & GS_MARK_SET_ASIDE) == 0 || event == GS_ON_LEFT_BEHIND ||
+                        event == GS_ON_EVACUATED);
+        }
+    }
+}
+
 static void test_every_state_can_lead_to_normal_service(void **unused) {
     static bool leads[REACHABLE_MAX];
     (void)unused;
@@ -541,6 +556,7 @@ int main(void) {
         cmocka_unit_test(test_whatever_runs_may_report_at_any_time),
         cmocka_unit_test(test_a_stop_waits_for_exactly_the_running_thread),
         cmocka_unit_test(test_only_its_completion_ends_pending_work),
+        cmocka_unit_test(test_the_log_is_emptied_only_right_after_the_peers_have_confirmed_it),
         cmocka_unit_test(test_every_state_can_lead_to_normal_service),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

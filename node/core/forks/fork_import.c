@@ -3,6 +3,7 @@
  * under one made of its dot: so it counts once, however often it is tried. One batch at a time. What is refused stays,
  * is shown, and is tried again: rights may arrive. */
 #include "node/core/forks/fork_import.h"
+#include "node/core/closing/closing.h"
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
@@ -576,10 +577,20 @@ int gs_import_add_copy(struct gs_core *core, const uint8_t id[GS_LIST_ID_SIZE], 
     return error != 0 ? error : gs_import_save_note(core, number);
 }
 
+/* A region that empties its log lists the events that no peer has confirmed, and one may have received them. */
+static bool has_arrived(const struct gs_core *core, const struct gs_import_item *item) {
+    const struct gs_closed *closed = gs_closing_find(core, &item->origin);
+    return item->seq <= gs_vector_seq(&core->origins.applied, &item->origin) &&
+           (closed == NULL || item->seq <= closed->final);
+}
+
 int gs_import_settle_merged(struct gs_core *core) {
     struct gs_import *import = core->import;
     for (struct gs_import_item *item = import->items; item != NULL && item < import->items + import->item_count;
          item++) {
+        if (import->notes[item->note].is_listed && !item->done && has_arrived(core, item)) {
+            gs_import_settle(import, item);
+        }
         if (!import->notes[item->note].is_suspension || item->done || item->error != 0) {
             continue;
         }

@@ -2,7 +2,7 @@
  * nobody's log any more (truncate.c waits only for those who are trusted). No exchange will ever make it whole; a
  * snapshot would, but takes the place of a log.
  *
- * So, where the others have all of ours, the shell puts the log aside, whole, and the region begins anew: empty, and
+ * So, where the others have all of ours, the shell empties the log, and the region begins anew: empty, and
  * with a new incarnation, as after the loss of its disk, and an empty region is given a snapshot (bootstrap.h). Nothing
  * is lost by it that anybody has acknowledged. Where one of them lacks some of ours, writes might go that are nowhere
  * else: that is an operator's to decide.
@@ -15,6 +15,7 @@
 #include "node/core/jobs/jobs.h"
 #include "node/core/log/base.h"
 #include "node/core/log/group.h"
+#include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/private.h"
 #include "node/core/waits/waits.h"
@@ -134,6 +135,25 @@ const struct gs_peer_state *gs_left_behind_awaited(const struct gs_core *core) {
         }
     }
     return NULL;
+}
+
+/* A peer's vector can be older than the batches that it has sent, so the origins that have advanced since a link came
+ * up count as replicated. */
+void gs_left_behind_find_unreplicated(const struct gs_core *core, struct gs_vector *ret_heads) {
+    gs_vector_close(ret_heads);
+    for (uint32_t i = 0; i < core->log.stored.count; i++) {
+        const struct gs_head *ours = &core->log.stored.heads[i];
+        const struct gs_origin_state *origin = gs_registry_find(core, &ours->origin);
+        uint64_t seq = gs_vector_seq(gs_base_heads(core), &ours->origin);
+        for (const struct gs_peer_state *peer = core->peers.list; peer < core->peers.list + core->peers.count; peer++) {
+            const bool has_arrived = origin != core->origins.self && origin->moved_mono_ms > peer->up_mono_ms;
+            const uint64_t told = has_arrived ? ours->seq : gs_vector_seq(&peer->told, &ours->origin);
+            seq = told > seq ? told : seq;
+        }
+        if (seq < ours->seq) {
+            (void)gs_vector_set(ret_heads, &(struct gs_head){.origin = ours->origin, .seq = seq});
+        }
+    }
 }
 
 int gs_left_behind_refuse(struct gs_command *command) {

@@ -21,6 +21,7 @@ static void finish(struct gs_node *node) {
     gs_note_list_close(&node->notes_before_cut);
     gs_note_list_close(&node->early_notes);
     gs_vector_close(&node->stored_before);
+    gs_vector_close(&node->unreplicated);
     free(node);
     if (closed != NULL) {
         closed(context);

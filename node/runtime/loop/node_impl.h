@@ -132,6 +132,7 @@ struct gs_node {
     uint64_t verify_runs, verified_ms; /* as last seen; 0: never */
     struct gs_failure failure;         /* passes from one core to the next */
     struct gs_cut cut;                 /* for GS_MARK_CUT */
+    struct gs_vector unreplicated;     /* owned; likewise */
     struct {
         uint64_t commit; /* its number; 0: none is measured */
         uint64_t begun_ms;

@@ -11,6 +11,7 @@
 #include "node/store/engine.h"
 #include "node/store/layout.h"
 #include "node/store/outage.h"
+#include "node/store/reason.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -26,8 +27,8 @@ static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_prob
     node->notes.store = *store;
     int error = gs_node_store_notes_before_cut(node, problem);
     error = error != 0 ? error
-                       : gs_cut_log(&node->notes, &node->cut, &node->config.core, &node->subject_remover.pass,
-                                    gs_node_remember, node, &report, problem);
+                       : gs_cut_log(&node->notes, &node->cut, &node->unreplicated, &node->config.core,
+                                    &node->subject_remover.pass, gs_node_remember, node, &report, problem);
     (*store)->methods->close(*store);
     *store = NULL;
     if (error != 0) {
@@ -37,14 +38,13 @@ static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_prob
     gs_insight_feed_postpone(gs_gateway_insight(node->gateway), gs_mono_ms() + RETURN_MS);
     gs_log(GS_LOG_WARNING, node->cut.found ? "disk_found" : "fork_decided",
            "%s: %llu batches were removed from the log, starting at record %llu; this region writes %llu of them "
-           "again%s%s",
+           "again%s",
            node->cut.found ? "a disk that was presumed lost, or was suspended, is in use again" : "a fork was resolved",
            (unsigned long long)report.ours + report.others, (unsigned long long)report.first,
            (unsigned long long)report.ours,
-           report.aside[0] != '\0'                        ? "; the incomplete log was moved to "
+           report.is_cleared                              ? "; the truncated log is replaced with a snapshot"
            : report.keeps_checkpoint || report.first == 0 ? ""
-                                                          : "; all states are rebuilt from the log",
-           report.aside);
+                                                          : "; all states are rebuilt from the log");
     return gs_store_open(node->config.database_url, store, problem);
 }
 
@@ -54,26 +54,23 @@ static void forget_damage(struct gs_node *node) {
     (void)gs_history_pool_met_index_damage(gs_gateway_history(node->gateway));
 }
 
-/* Others cannot help a log that is so far behind (node/core/snapshot/left_behind.c). Without a copy of it, it stays. */
-static int set_log_aside(struct gs_node *node, struct gs_store **store, struct gs_problem *problem) {
-    char where[GS_STORE_ASIDE_MAX] = "";
+/* The peers have just confirmed that they have the whole log. After a failure they must confirm it again. */
+static int clear_log(struct gs_node *node, struct gs_store **store, struct gs_problem *problem) {
     const char *cause = gs_recovery_has(node->recovery, GS_MARK_NEEDS_SNAPSHOT)
                             ? "the log cannot rebuild the damaged checkpoint"
                             : "no region's log still has the events that this region is missing";
     node->notes.store = *store;
-    int error = gs_set_log_aside(&node->notes, where);
+    const int error = gs_clear_log(&node->notes);
     if (error == 0) {
         forget_damage(node);
         gs_log(GS_LOG_WARNING, "left_behind",
-               "%s, and another region has all of this region's events; the local log was moved to %s, and the node is "
+               "%s, and another region has all of this region's events; the local log was emptied, and the node is "
                "loading a snapshot",
-               cause, where);
+               cause);
     } else {
-        gs_log(GS_LOG_ERROR, "left_behind",
-               "%s, and the local log could not be moved aside (%s); move the store aside and start the node with an "
-               "empty store",
-               cause, (*store)->trouble[0] != '\0' ? (*store)->trouble : gs_error_message(error));
-        node->config.core.sets_log_aside = false;
+        gs_log(GS_LOG_ERROR, "left_behind", "%s, and the local log could not be emptied: %s", cause,
+               gs_store_reason(*store, error));
+        node->config.core.sets_log_aside = error != GS_EUNSUPPORTED;
     }
     gs_recovery_record(&node->recovery, GS_ON_LOG_SET_ASIDE);
     (*store)->methods->close(*store);
@@ -234,7 +231,7 @@ static int recover(struct gs_node *node, struct gs_store *store, struct gs_store
         error = cut_log(node, &store, problem);
     }
     if (error == 0 && gs_recovery_has(node->recovery, GS_MARK_SET_ASIDE)) {
-        error = set_log_aside(node, &store, problem);
+        error = clear_log(node, &store, problem);
     }
     if (error != 0) {
         return error;

@@ -12,6 +12,7 @@
 #include "node/store/finder/finder.h"
 #include "node/store/removal_clock.h"
 #include "node/store/reread.h"
+#include "node/store/sizes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -126,6 +127,15 @@ static void add_files(struct looking *looking, const struct gs_node_status *stat
         DETAIL(trouble, "the audit log was damaged, and a new one has begun: GET /audit lacks the earlier entries");
         REMEDY(trouble, "move the files audit.db.damaged-* out of the data directory, or delete them; they have the "
                         "earlier entries, with personal data");
+    }
+    if (gs_sizes_found_old_log()) {
+        struct gs_trouble *trouble = add(looking, "old_log", "");
+        trouble->harmless = trouble->is_notice = true;
+        DETAIL(trouble, "an earlier release has set a copy of the log aside, which takes space and slows each erasure");
+        REMEDY(trouble, "%s; see docs/runbook.md, \"An old log remains\"",
+               gs_store_file(looking->node->config.database_url) != NULL
+                   ? "delete the files *.aside-* beside the SQLite database"
+                   : "run DROP TABLE for global_state.delta_log_aside_* and global_state.log_base_aside_*");
     }
     if (gs_reread_is_failing()) {
         struct gs_trouble *trouble = add(looking, "disk_failing", "");

@@ -25,8 +25,10 @@ struct cutting {
     uint32_t kept_count;
     struct gs_buffer piles[2]; /* the records of the next note of each series */
     struct gs_cut_report *report;
-    char *aside;           /* receives the name of a truncated log that is set aside; NULL: such a log is an error */
-    bool distrusts_states; /* the checkpoint is discarded in any case */
+    /* As in gs_cut_log, or NULL if the log must not be emptied. */
+    const struct gs_vector *unreplicated;
+    bool only_lists;                    /* the saved events are listed without a merge */
+    bool distrusts_states;              /* the checkpoint is discarded in any case */
     const struct gs_subject_pass *pass; /* NULL, or it has the search index and the note that follow the cut */
     /* NULL if no other history continues the sequence numbers of the removed events */
     int (*revoke)(void *context, struct gs_slice entries);
@@ -44,6 +46,7 @@ static int write_note(struct cutting *cutting, bool ours) {
     }
     gs_cut_note_name(&cutting->walk.cut, ours, series, name);
     gs_cut_note_begin(series->count, &note);
+    note.bytes[1] = cutting->only_lists ? GS_SAVED_VERSION_LISTED : GS_SAVED_VERSION; /* both take one byte */
     gs_buffer_append(&note, pile->bytes, pile->length);
     int error = note.failed;
     if (error == 0 && cutting->config != NULL) {
@@ -110,12 +113,12 @@ static int on_record(void *context, uint64_t position, struct gs_slice record) {
     return cutting->kept.failed;
 }
 
-int gs_set_log_aside(const struct gs_note_place *notes, char ret_where[GS_STORE_ASIDE_MAX]) {
+int gs_clear_log(const struct gs_note_place *notes) {
     struct gs_store *store = notes->store;
-    int error = store->methods->set_aside == NULL ? GS_EUNSUPPORTED : 0;
+    int error = store->methods->clear == NULL ? GS_EUNSUPPORTED : 0;
     error = error != 0 ? error : gs_note_place_put(notes, "self", (struct gs_slice){0});
     error = error != 0 ? error : gs_note_place_put(notes, GS_NOTE_STALE, gs_slice_make("\1", 1));
-    return error != 0 ? error : store->methods->set_aside(store, gs_wall_ms(), ret_where);
+    return error != 0 ? error : store->methods->clear(store);
 }
 
 static void close_cutting(struct cutting *cutting) {
@@ -194,14 +197,54 @@ static int save_removed(struct cutting *cutting) {
     return error;
 }
 
+struct remainder {
+    struct cutting cutting;
+    const struct gs_vector *gone; /* of the cut, which has saved these records */
+};
+
+static int on_remaining_record(void *context, uint64_t position, struct gs_slice bytes) {
+    struct remainder *remainder = context;
+    const gs_origin *origin = &remainder->cutting.walk.cut.origin;
+    const uint64_t gone = gs_vector_seq(remainder->gone, origin);
+    struct gs_record record;
+    struct gs_batch_head head;
+    int error = gs_record_parse(bytes, &record);
+    error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
+    const bool remains = error == 0 && gs_origin_equal(&head.origin, origin) && (gone == 0 || head.first_seq < gone);
+    return remains ? on_record(&remainder->cutting, position, bytes) : error;
+}
+
+/* The cut does not remove all that only this log has: another region may have lost its disk, for example. */
+static int save_remainder_and_clear(const struct cutting *cutting, struct gs_store *store) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < cutting->unreplicated->count; i++) {
+        const struct gs_head *last = &cutting->unreplicated->heads[i];
+        const struct gs_cut cut = {.origin = last->origin, .seq = last->seq, .found = true, .is_suspension = true};
+        struct remainder remainder = {.cutting = {.walk = {.cut = cut},
+                                                  .notes = cutting->notes,
+                                                  .config = cutting->config,
+                                                  .report = &(struct gs_cut_report){0},
+                                                  .only_lists = true},
+                                      .gone = &cutting->walk.gone};
+        error = replay_from(store, &cut, on_remaining_record, &remainder);
+        error = error != 0 ? error : save_removed(&remainder.cutting);
+        close_cutting(&remainder.cutting);
+    }
+    return error != 0 ? error : gs_clear_log(cutting->notes);
+}
+
 /* `has_index`: the history index can follow the cut. */
 static int remove_tail(struct cutting *cutting, struct gs_store *store, const struct gs_rewind *rewind,
                        bool has_index) {
     GS_ASSERT(cutting->reaches && (has_index || !cutting->report->keeps_checkpoint));
-    const bool must_set_aside = store->log_base.position > 0 && !cutting->report->keeps_checkpoint;
-    int error = must_set_aside && cutting->aside == NULL ? GS_EUNSUPPORTED : save_removed(cutting);
-    if (error != 0 || must_set_aside) {
-        return error != 0 ? error : gs_set_log_aside(cutting->notes, cutting->aside);
+    const bool needs_snapshot = store->log_base.position > 0 && !cutting->report->keeps_checkpoint;
+    cutting->report->is_cleared = needs_snapshot && cutting->unreplicated != NULL;
+    if (needs_snapshot && !cutting->report->is_cleared && !(cutting->distrusts_states && has_index)) {
+        return GS_EUNSUPPORTED;
+    }
+    int error = save_removed(cutting);
+    if (error != 0 || cutting->report->is_cleared) {
+        return error != 0 ? error : save_remainder_and_clear(cutting, store);
     }
     rewind_local_files(cutting, store);
     error = gs_note_place_put(cutting->notes, "self", (struct gs_slice){0});
@@ -234,9 +277,10 @@ static int carry_out(struct cutting *cutting, struct gs_store *store) {
     return error;
 }
 
-int gs_cut_log(const struct gs_note_place *notes, const struct gs_cut *cut, const struct gs_core_config *config,
-               const struct gs_subject_pass *pass, int (*revoke)(void *context, struct gs_slice entries), void *context,
-               struct gs_cut_report *ret_report, struct gs_problem *problem) {
+int gs_cut_log(const struct gs_note_place *notes, const struct gs_cut *cut, const struct gs_vector *unreplicated,
+               const struct gs_core_config *config, const struct gs_subject_pass *pass,
+               int (*revoke)(void *context, struct gs_slice entries), void *context, struct gs_cut_report *ret_report,
+               struct gs_problem *problem) {
     const struct gs_trust_entry *self = gs_trust_find_key(config->trust, &config->keys.public_key);
     struct cutting cutting = {
         .notes = notes, .config = config, .report = ret_report, .pass = pass, .revoke = revoke, .context = context};
@@ -244,7 +288,7 @@ int gs_cut_log(const struct gs_note_place *notes, const struct gs_cut *cut, cons
     if (self == NULL) {
         return gs_problem_set(problem, GS_EUNTRUSTED, NULL, "%s", gs_error_message(GS_EUNTRUSTED));
     }
-    cutting.aside = cut->is_suspension ? ret_report->aside : NULL;
+    cutting.unreplicated = cut->is_suspension ? unreplicated : NULL;
     gs_cut_begin(&cutting.walk, cut, &config->keys.public_key, self->region);
     int error = carry_out(&cutting, notes->store);
     close_cutting(&cutting);
@@ -288,8 +332,7 @@ static int check_withdrawn(void *context, uint64_t position, struct gs_slice byt
 }
 
 int gs_withdraw_batches(struct gs_store *store, const struct gs_note_place *notes, const struct gs_trust *trust,
-                        const struct gs_head *first, struct gs_cut_report *ret_report,
-                        char ret_where[GS_STORE_ASIDE_MAX]) {
+                        const struct gs_head *first, struct gs_cut_report *ret_report) {
     const struct gs_cut cut = {.origin = first->origin, .seq = first->seq - 1, .found = true};
     struct withdrawal withdrawal = {.walk = {.cut = cut}, .trust = trust, .report = ret_report};
     *ret_report = (struct gs_cut_report){0};
@@ -300,7 +343,6 @@ int gs_withdraw_batches(struct gs_store *store, const struct gs_note_place *note
         return error;
     }
     struct cutting cutting = {.walk = {.cut = cut}, .notes = notes, .report = ret_report, .distrusts_states = true};
-    cutting.aside = ret_where;
     *ret_report = (struct gs_cut_report){0};
     error = carry_out(&cutting, store);
     close_cutting(&cutting);

@@ -32,7 +32,9 @@ enum {
     REPLACING = GS_MARK_FETCH | GS_MARK_GRAFT | GS_MARK_GRAFTED,
     NO_REPLAY = GS_MARK_FETCH | GS_MARK_GRAFT,
     LOG_WORK = GS_MARK_CUT | GS_MARK_SET_ASIDE, /* it precedes all other steps of a recovery */
-    ABANDONED = GS_MARK_SET_ASIDE | GS_MARK_NEEDS_SNAPSHOT,
+    /* The snapshot cannot become the checkpoint. A peer may have lost records since the evacuation, so the node
+     * repeats the recovery and the evacuation before it empties the log. */
+    ABANDONED = GS_MARK_GRAFTED | GS_MARK_REREAD | GS_MARK_NEEDS_SNAPSHOT,
     PLANNED = GS_MARK_INSTALLED | GS_MARK_SET_ASIDE | GS_MARK_REINDEX | REPLACING, /* the store itself is sound */
     TRANSIENT = GS_MARK_OUTAGE | GS_MARK_SCAN_AWAITED | GS_MARK_SCAN_REJECTED,
 };
@@ -55,6 +57,8 @@ static const struct row table[] = {
     {ON(LEASE_VALID), .from = IN(STANDBY), TO(WAITING), .action = GS_DO_RETRY_NOW},
     {ON(LEASE_VALID), .from = ALWAYS & ~(IN(STARTING) | IN(RECOVERING))},
     {ON(TIMER), .from = IN(WAITING), TO(OPENING), .action = GS_DO_OPEN_STORE},
+    {ON(OPENED), .from = IN(OPENING), .with = GS_MARK_GRAFTED, TO(RECOVERING), .clear = NO_REPLAY,
+     .action = GS_DO_RECOVER},
     {ON(OPENED), .from = IN(OPENING), TO(RECOVERING), .action = GS_DO_RECOVER},
     {ON(ATTEMPT_FAILED), .from = IN(OPENING) | IN(RECOVERING), TO(WAITING), .action = GS_DO_RETRY_LATER},
 
@@ -126,7 +130,7 @@ static const struct row table[] = {
     {ON(SNAPSHOT_STAGED), .from = WITH_CORE, .with = GS_MARK_FETCH, .set = GS_MARK_GRAFT, .clear = GS_MARK_FETCH},
     {ON(GRAFTED), .from = IN(GRAFTING), .set = GS_MARK_GRAFTED, RELOAD(GS_MARK_GRAFT | GS_MARK_NEEDS_SNAPSHOT)},
     {ON(GRAFT_INTERRUPTED), .from = IN(GRAFTING), RELOAD(GS_MARK_GRAFT | GS_MARK_NEEDS_SNAPSHOT)},
-    {ON(GRAFT_FAILED), .from = IN(GRAFTING), .set = GS_MARK_GRAFTED | ABANDONED, RELOAD(GS_MARK_GRAFT)},
+    {ON(GRAFT_FAILED), .from = IN(GRAFTING), .set = ABANDONED, RELOAD(GS_MARK_GRAFT)},
 
     /* A failure. The owner stops the node some time later. */
     {ON(FAILURE), .from = ENDING},

@@ -37,7 +37,7 @@ enum gs_recovery_mark {
     GS_MARK_NEEDS_SNAPSHOT = 1 << 5,
     GS_MARK_FETCH = 1 << 6,   /* an empty core fetches the snapshot, and must neither write nor read the store */
     GS_MARK_GRAFT = 1 << 7,   /* the snapshot is staged */
-    GS_MARK_GRAFTED = 1 << 8, /* if the next recovery fails too, the log is set aside */
+    GS_MARK_GRAFTED = 1 << 8, /* if the next recovery fails too, the log is emptied */
     /* These end with the current core or store thread. */
     GS_MARK_INSTALLED = 1 << 9,      /* the store begins with a snapshot */
     GS_MARK_OUTAGE = 1 << 10,        /* the store's thread retries a commit, or hangs */

@@ -233,8 +233,8 @@ parameters:
       with fewer regions uses their number.
 
       The node trusts each region's latest acknowledgment. A region that has lost its disk is therefore still counted
-      until it reconnects or is reported to have a new disk. While a region replaces its log with a snapshot, that
-      region's copy of the write is not in its active store, but only in the old log file that it has moved aside.
+      until it reconnects or is reported to have a new disk. A region that replaces its log with a snapshot has no
+      copy of the write until it has loaded the snapshot.
     schema: {type: integer, minimum: 1, maximum: 999, default: 1}
   Home:
     name: Home

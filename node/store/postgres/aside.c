@@ -1,4 +1,4 @@
-/* Removes erased data from the copies that gs_postgres_set_aside has made. They have only the log. */
+/* Removes erased data from the copies of the log that releases up to 0.8 have set aside. They have only the log. */
 #include "node/store/engines.h"
 #include "node/store/postgres/impl.h"
 

@@ -41,24 +41,17 @@ static int append_kept(struct gs_postgres *postgres, uint64_t after, struct gs_s
     return error == 0 && count > 0 ? gs_pg_insert_links(postgres) : error;
 }
 
-int gs_postgres_set_aside(struct gs_store *store, uint64_t now_ms, char ret_where[GS_STORE_ASIDE_MAX]) {
+int gs_postgres_clear(struct gs_store *store) {
     struct gs_postgres *postgres = gs_postgres_of(store);
-    char sql[400];
-    (void)snprintf(ret_where, GS_STORE_ASIDE_MAX, "global_state.delta_log_aside_%" PRIu64, now_ms);
-    (void)snprintf(sql, sizeof sql,
-                   "CREATE TABLE delta_log_aside_%" PRIu64 " AS TABLE delta_log; CREATE TABLE "
-                   "log_base_aside_%" PRIu64 " AS TABLE log_base; SELECT stop_sampling('delta_log_aside_%" PRIu64 "')",
-                   now_ms, now_ms, now_ms);
     int error = postgres->failed ? GS_EIO : gs_pg_connect(postgres, NULL);
+    const char *log = postgres->link.is_compact ? "delta_log, log_segments, log_segment_origins" : "delta_log";
     postgres->link.wait_ms = -1; /* a log of any length */
     error = error == 0 ? gs_pg_link_command(&postgres->link, "BEGIN") : error;
     error = error == 0 ? gs_pg_segments_lock(postgres) : error;
-    error = error == 0 ? gs_pg_link_command(&postgres->link, sql) : error;
-    error = error == 0 ? gs_pg_segments_copy(&postgres->link, ret_where) : error;
     postgres->failed = true; /* what follows leaves nothing in memory that fits it */
+    error = error == 0 ? gs_pg_clear_tables(&postgres->link, log) : error;
     error = error == 0 ? forget_after(postgres, 0) : error;
-    error = error == 0 ? gs_pg_link_command(&postgres->link, "DELETE FROM log_base; SELECT pass_on_ownership(); COMMIT")
-                       : error;
+    error = error == 0 ? gs_pg_link_command(&postgres->link, "DELETE FROM log_base; COMMIT") : error;
     postgres->link.wait_ms = 0;
     if (error != 0) {
         gs_pg_link_close(&postgres->link); /* which undoes it, or it is done: the next open sees */

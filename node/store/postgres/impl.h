@@ -177,7 +177,7 @@ int gs_pg_insert_links(struct gs_postgres *postgres);
 int gs_postgres_forget_index(struct gs_store *store);
 int gs_postgres_cut(struct gs_store *store, uint64_t after, struct gs_slice kept, uint32_t count);
 int gs_postgres_rewind(struct gs_store *store, const struct gs_rewind *rewind);
-int gs_postgres_set_aside(struct gs_store *store, uint64_t now_ms, char ret_where[GS_STORE_ASIDE_MAX]);
+int gs_postgres_clear(struct gs_store *store);
 
 /* postgres/read.c */
 int gs_postgres_replay(struct gs_store *store, gs_store_record_fn visit, void *context);

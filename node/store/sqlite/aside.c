@@ -1,4 +1,4 @@
-/* Removes erased data from the copies that gs_sqlite_set_aside has made. */
+/* Removes erased data from the copies of the log that releases up to 0.8 have set aside. */
 #include "node/store/engines.h"
 #include "node/store/sqlite/impl.h"
 
@@ -8,8 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { COPY_PATH_MAX = PATH_MAX + 40 };
+
 /* Sets `ret_path` to the first copy that was made at `*ms` or later, and `*ms` to its time. GS_ENOTFOUND, GS_EIO. */
-static int find_copy(const char *path, uint64_t *ms, char ret_path[GS_STORE_ASIDE_MAX]) {
+static int find_copy(const char *path, uint64_t *ms, char ret_path[COPY_PATH_MAX]) {
     static const char infix[] = ".aside-";
     char real[PATH_MAX];
     if (realpath(path, real) == NULL) {
@@ -39,8 +41,12 @@ static int find_copy(const char *path, uint64_t *ms, char ret_path[GS_STORE_ASID
         return GS_ENOTFOUND;
     }
     *ms = first;
-    (void)snprintf(ret_path, GS_STORE_ASIDE_MAX, "%s%s%llu", real, infix, (unsigned long long)first);
+    (void)snprintf(ret_path, COPY_PATH_MAX, "%s%s%llu", real, infix, (unsigned long long)first);
     return 0;
+}
+
+bool gs_sqlite_has_asides(const char *path) {
+    return find_copy(path, &(uint64_t){0}, (char[COPY_PATH_MAX]){0}) == 0;
 }
 
 /* A copy whose log is whole is recovered from that log afterwards. A copy with a base needs its checkpoint. */
@@ -116,7 +122,7 @@ static int strip_some(sqlite3 *db, const struct gs_aside_removal *removal, struc
 
 int gs_sqlite_strip_asides(const char *path, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor,
                            struct gs_problem *problem) {
-    char copy[GS_STORE_ASIDE_MAX];
+    char copy[COPY_PATH_MAX];
     struct gs_aside_cursor next = *cursor;
     sqlite3 *db = NULL;
     int error = find_copy(path, &next.made_ms, copy);

@@ -266,7 +266,7 @@ int gs_sqlite_number_origin(void *sqlite, const gs_origin *origin, uint32_t *ret
 /* sqlite/cut.c */
 int gs_sqlite_cut(struct gs_store *store, uint64_t after, struct gs_slice kept, uint32_t count);
 int gs_sqlite_rewind(struct gs_store *store, const struct gs_rewind *rewind);
-int gs_sqlite_set_aside(struct gs_store *store, uint64_t now_ms, char ret_where[GS_STORE_ASIDE_MAX]);
+int gs_sqlite_clear(struct gs_store *store);
 
 /* sqlite/rewrite.c */
 int gs_sqlite_rewrite(struct gs_store *store, uint64_t position, struct gs_slice record);

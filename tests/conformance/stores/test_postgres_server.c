@@ -201,21 +201,18 @@ static void make_slow(const struct store_fixture *fixture) {
     gs_postgres_of(fixture->store)->link.wait_ms = 300;
 }
 
-static void test_long_log_put_aside(void **state) {
+static void test_long_log_cleared(void **state) {
     struct store_fixture *fixture = *state;
     struct test_author author;
-    char where[GS_STORE_ASIDE_MAX] = "";
     char count[8];
     test_author_init(&author, 1);
     for (int i = 0; i < 3; i++) {
         store_fixture_append(fixture, &author, 2, 0);
     }
     make_slow(fixture);
-    assert_int_equal(fixture->store->methods->set_aside(fixture->store, 5, where), 0);
+    assert_int_equal(fixture->store->methods->clear(fixture->store), 0);
     store_fixture_close(fixture);
     store_fixture_open(fixture); /* and no session of ours is left behind that has the lease */
-    test_sql(fixture->url, "SELECT count(*) FROM global_state.delta_log_aside_5", count, sizeof count);
-    assert_string_equal(count, "3");
     test_sql(fixture->url, "SELECT count(*) FROM global_state.delta_log", count, sizeof count);
     assert_string_equal(count, "0");
 }
@@ -249,7 +246,6 @@ static void test_log_is_shortened_during_a_dump(void **state) {
     struct gs_pg_link *writer = &gs_postgres_of(store)->link;
     struct gs_pg_link dump = {0};
     struct test_author author;
-    char where[GS_STORE_ASIDE_MAX] = "";
     bool more = false;
     test_author_init(&author, 1);
     for (int i = 0; i < 3; i++) {
@@ -261,7 +257,7 @@ static void test_log_is_shortened_during_a_dump(void **state) {
     expect_answer(&dump, count, "1");
     assert_int_equal(store->methods->cut(store, 1, (struct gs_slice){0}, 0), 0);
     expect_answer(writer, count, "0");
-    assert_int_equal(store->methods->set_aside(store, 5, where), 0);
+    assert_int_equal(store->methods->clear(store), 0);
     expect_answer(writer, "SELECT count(*) FROM delta_log", "0");
     expect_answer(&dump, count, "1");
     gs_pg_link_close(&dump);
@@ -370,7 +366,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_newer_schema, setup, teardown),
         cmocka_unit_test_setup_teardown(test_damage, setup, teardown),
         cmocka_unit_test_setup_teardown(test_patience, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_long_log_put_aside, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_long_log_cleared, setup, teardown),
         cmocka_unit_test_setup_teardown(test_long_log_cut, setup, teardown),
         cmocka_unit_test_setup_teardown(test_log_is_shortened_during_a_dump, setup, teardown),
         cmocka_unit_test_setup_teardown(test_large_checkpoint_is_discarded, setup, teardown),

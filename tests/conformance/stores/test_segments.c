@@ -429,25 +429,15 @@ static void test_the_chains_continue_after_a_rewind_and_a_cut(void **state) {
     gs_buffer_close(&kept);
 }
 
-static void test_a_copy_that_is_set_aside_is_complete_and_erasable(void **state) {
-    const struct gs_store_engine *engine = gs_store_engine_of(fixture->url, NULL);
-    char where[GS_STORE_ASIDE_MAX];
-    struct gs_aside_cursor cursor = {0};
-    long bytes = 0;
+static void test_a_cleared_log_leaves_no_copy_even_of_a_damaged_segment(void **state) {
+    static const char tables[] = "SELECT count(*) FROM pg_tables WHERE schemaname = 'global_state'";
+    const long table_count = sql(tables);
     (void)state;
     (void)sql(FLIP("log_segments", "records", "last_position = 20"));
-    assert_int_equal(store->methods->set_aside(store, 7, where), 0);
-    assert_int_equal(sql("SELECT (SELECT count(*) FROM log_segments) + count(*) FROM log_segment_origins"), 0);
-    assert_int_equal(sql("SELECT count(*) FROM delta_log_aside_7"), RECORDS - SEGMENT_RECORDS);
-    assert_int_equal(sql("SELECT sum(last_position) FROM delta_log_aside_7_segments"), 20);
-    assert_int_equal(engine->strip_asides(fixture->url, &(struct gs_aside_removal){.strip = strip}, &cursor, NULL), 0);
-    for (uint32_t i = 0; i < RECORDS; i++) {
-        struct gs_buffer stripped = {0};
-        assert_int_equal(strip(NULL, slice_of(&fixture->log.records[i].bytes), &stripped), 0);
-        bytes += i / SEGMENT_RECORDS != 1 ? (long)stripped.length : 0;
-        gs_buffer_close(&stripped);
-    }
-    assert_int_equal(sql("SELECT sum(length(record)) FROM delta_log_aside_7"), bytes);
+    assert_int_equal(store->methods->clear(store), 0);
+    assert_int_equal(sql("SELECT pg_relation_size('log_segments') + pg_relation_size('delta_log')"), 0);
+    assert_int_equal(sql("SELECT count(*) FROM log_segment_origins"), 0);
+    assert_int_equal(sql(tables), table_count);
 }
 
 #define WITH_ROWS(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
@@ -467,7 +457,7 @@ int main(void) {
         WITH_SEGMENTS(test_a_record_of_another_segment_is_not_stored_twice),
         WITH_SEGMENTS(test_a_rebuild_replaces_the_lists),
         WITH_SEGMENTS(test_the_chains_continue_after_a_rewind_and_a_cut),
-        WITH_SEGMENTS(test_a_copy_that_is_set_aside_is_complete_and_erasable),
+        WITH_SEGMENTS(test_a_cleared_log_leaves_no_copy_even_of_a_damaged_segment),
     };
     return cmocka_run_group_tests_name("segments", tests, NULL, NULL);
 }

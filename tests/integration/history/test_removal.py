@@ -4,6 +4,8 @@ The tests write marked texts, erase, wait until a region reports `completed`, an
 search also finds the marks of a player who was not erased, which shows that it reads the right places.
 
 usage: test_removal.py GLOBALSTATE GLOBALSTATE_WITH_FAILPOINTS [TEST...]
+
+The class Release08 builds that release below the folder RELEASES_BUILD.
 """
 import base64
 import hashlib
@@ -12,7 +14,9 @@ import random
 import shutil
 import sqlite3
 import sys
+import time
 import unittest
+from pathlib import Path
 
 from support.cluster import REGIONS, Cluster, assert_equal_digests, wait_for
 from support.forwarder import PASS, Network
@@ -20,10 +24,12 @@ from support.marks import mark, marks_in, marks_in_files, marks_in_tables, named
 
 from support.postgres import Postgres
 from support.redis import Redis
+from support.releases import BY_VERSION
 
 PROGRAM, FAILPOINTS = sys.argv.pop(1), sys.argv.pop(1)
 EU, US, AP = REGIONS
 PATIENCE = 120
+SHORT_RETENTION = {"GS_RETENTION": "tick=1s", "GS_ACK_INTERVAL": "200", "GS_CLOSE_AFTER": "1000"}
 
 
 def marks_in_redis(redis):
@@ -88,6 +94,32 @@ class Case(unittest.TestCase):
         self.assertEqual(node.call("GET", "/state/hero/gone").status, 410)
         self.assertEqual(node.state("guild/g"), {"size": 1})
         self.assertEqual(node.state("hero/stays")["friends"], 1)
+
+    def restore_behind_retention(self, cluster, server):
+        """Stops us-east and ap-south, and restores them to a state that the log of eu-west no longer reaches."""
+        eu, us, ap = cluster
+        us.extra.update(DATABASE_URL=server.create("us"), GS_SQL_LAYOUT="plain")  # segments would hide the marks
+        cluster.start()
+        self.declare(cluster)
+        self.fill(eu, 100)
+        cluster.wait_converged(PATIENCE)
+        backup, data = os.path.join(cluster.directory, "backup"), os.path.join(ap.directory, "data")
+        self.assertEqual(cluster.run("backup", backup, "--data-dir", data).returncode, 0)
+        us.stop()
+        wait_for("the database is unused", lambda: not server.query(
+            "SELECT 1 FROM pg_stat_activity WHERE datname = 'us'"), PATIENCE)
+        server.query("CREATE DATABASE earlier TEMPLATE us")
+        server.query("CREATE PUBLICATION everything FOR ALL TABLES", "earlier")  # also of a copy of the log
+        us.start()
+
+        def is_truncated():
+            self.post(eu, {"events": [{"eventType": "t", "aggregateType": "tick", "aggregateId": "t"}] * 30})
+            return eu.call("GET", "/state/tick/t?atVersion=2").status == 410
+
+        wait_for("retention has removed later events", is_truncated, PATIENCE, every=0.5)
+        self.replace_data(us, DATABASE_URL=server.url("earlier"))
+        self.replace_data(ap)
+        self.assertEqual(cluster.run("restore", backup, "--data-dir", data, GS_REGION=AP).returncode, 0)
 
     def replace_data(self, node, **settings):
         node.stop()
@@ -223,33 +255,10 @@ class Regions(Case):
             cluster.network.link(US, AP).heal()
             wait_for("the file is removed", lambda: not marks_in_files(ap), PATIENCE)
 
-    def test_snapshots_and_logs_that_regions_have_set_aside(self):
-        """Two regions return to a state that the other log no longer reaches, so each sets its log aside."""
-        with Postgres() as server, Cluster(PROGRAM, start=False, GS_RETENTION="tick=1s", GS_ACK_INTERVAL="200",
-                                           GS_CLOSE_AFTER="1000") as cluster:
+    def test_snapshots_that_replace_the_logs_of_restored_regions(self):
+        with Postgres() as server, Cluster(PROGRAM, start=False, **SHORT_RETENTION) as cluster:
             eu, us, ap = cluster
-            us.extra.update(DATABASE_URL=server.create("us"), GS_SQL_LAYOUT="plain")  # segments would hide the marks
-            cluster.start()
-            self.declare(cluster)
-            self.fill(eu, 100)
-            cluster.wait_converged(PATIENCE)
-            backup, data = os.path.join(cluster.directory, "backup"), os.path.join(ap.directory, "data")
-            self.assertEqual(cluster.run("backup", backup, "--data-dir", data).returncode, 0)
-            us.stop()
-            wait_for("the database is unused", lambda: not server.query(
-                "SELECT 1 FROM pg_stat_activity WHERE datname = 'us'"), PATIENCE)
-            server.query("CREATE DATABASE earlier TEMPLATE us")
-            server.query("CREATE PUBLICATION everything FOR ALL TABLES", "earlier")  # also of the log's later copy
-            us.start()
-
-            def is_truncated():
-                self.post(eu, {"events": [{"eventType": "t", "aggregateType": "tick", "aggregateId": "t"}] * 30})
-                return eu.call("GET", "/state/tick/t?atVersion=2").status == 410
-
-            wait_for("retention has removed later events", is_truncated, PATIENCE, every=0.5)
-            self.replace_data(us, DATABASE_URL=server.url("earlier"))
-            self.replace_data(ap)
-            self.assertEqual(cluster.run("restore", backup, "--data-dir", data, GS_REGION=AP).returncode, 0)
+            self.restore_behind_retention(cluster, server)
             self.erase(eu)
             for node in (us, ap):
                 node.start(wait=False)
@@ -258,7 +267,7 @@ class Regions(Case):
             tables, files = marks_in_tables(server, "earlier"), marks_in_files(ap)
             for found in (tables, files):
                 self.assert_removed(found)
-                self.assertTrue(any("aside" in name for name in found["stays"]), found)
+                self.assertFalse(any("aside" in name for name in found["stays"]), found)
 
             self.replace_data(ap)  # an empty region also needs a snapshot now
             installed = ap.log().count("a snapshot was installed")
@@ -290,6 +299,46 @@ class Regions(Case):
                                           "event_type = 'joined' ORDER BY change", "eu"),
                              [["0", ""], ["1", ""], ["1", ""]])
             self.assert_verifies(cluster, eu)
+
+
+class Release08(Case):
+    def test_logs_that_the_release_has_set_aside_are_erased_and_reported(self):
+        old = str(BY_VERSION["0.8.0"].program(Path(os.environ["RELEASES_BUILD"])))
+        with Postgres() as server, Cluster(old, start=False, **SHORT_RETENTION) as cluster:
+            eu, us, ap = cluster
+            self.restore_behind_retention(cluster, server)
+            for node in (us, ap):
+                node.start(wait=False)
+            for node in (us, ap):
+                wait_for("a snapshot", lambda: "a snapshot was installed" in node.log() and node.ready(), PATIENCE)
+            cluster.wait_converged(PATIENCE)
+            cluster.program = os.path.abspath(PROGRAM)
+            for node in cluster:
+                node.stop()
+                node.start()
+
+            def copies(hero):
+                found = marks_in_tables(server, "earlier"), marks_in_files(ap)
+                return [[name for name in places.get(hero, []) if "aside" in name] for places in found]
+
+            self.assertTrue(all(copies("gone")))
+            self.assertEqual([self.reports_old_log(node) for node in cluster], [False, True, True])
+            self.erase(eu)
+            for node in (us, ap):
+                self.wait_completed(node)
+            self.assert_removed(marks_in_tables(server, "earlier"))
+            self.assert_removed(marks_in_files(ap))
+            (table,), (file,) = copies("stays")
+            server.query(f"DROP TABLE global_state.{table}, global_state.{table.replace('delta_log', 'log_base')}",
+                         "earlier")
+            os.remove(os.path.join(ap.directory, "data", file))
+            wait_for("the notices end", lambda: not any(self.reports_old_log(node) for node in cluster))
+
+    def reports_old_log(self, node):
+        """The node looks when it measures its storage, and renews its health several times a second."""
+        self.assertEqual(node.call("GET", "/analytics/storage").status, 200)
+        time.sleep(1.5)
+        return "old_log" in [notice["code"] for notice in node.call("GET", "/health").json.get("notices", [])]
 
 
 class OneRegion(Case):

@@ -608,7 +608,7 @@ class Return(ReturnCase):
             assert_replicated("stats/retried", {"n": rounds}, *self.cluster)
             self.assertEqual([entries(node, "/log")["entries"] for node in self.cluster], [letters] * 3)
         self.wait_erased()
-        self.assertNotRegex(self.ap.log(), "log was moved to|snapshot_taken|damage")
+        self.assertNotRegex(self.ap.log(), "replaced with a snapshot|snapshot_taken|damage")
         for response in (self.ap.call("GET", "/events/wallet/ada"), self.ap.call("GET", "/history?type=wallet"),
                          self.ap.call("POST", "/subscriptions/pay/take", {"limit": 100, "waitMs": 2000})):
             self.assertCountEqual([item["eventId"] for item in succeed(response).json["events"]], paid)
@@ -618,7 +618,7 @@ class Return(ReturnCase):
         self.assertEqual(verified.returncode, 0, verified)
 
     def test_a_snapshot_hides_no_expiry(self) -> None:
-        """The store has no rewind point, like one of release 0.5, so the region sets its log aside."""
+        """The store has no rewind point, like one of release 0.5, so the region empties its log."""
         self.start_with_retention(None)
         expiries = {"lasting": 3600, "unseen": 8, "seen": 5}  # ap-south sees only the last one expire
         for name, seconds in expiries.items():
@@ -645,6 +645,33 @@ class Return(ReturnCase):
         self.assertEqual({name: self.eu.state("case/" + name) for name in expiries},
                          {"lasting": {"x": 1, "y": 1, "n": 5}, "unseen": {"y": 1}, "seen": {"y": 1, "later": 1}})
         self.assert_listed([ids["unseen"]])
+
+    def test_a_snapshot_drops_no_write_of_a_region_that_has_lost_its_disk(self) -> None:
+        """Only ap-south has a write of us-east. It is independent of the writes that the suspension removes."""
+        self.start_with_retention(None)
+        self.cluster.wait_converged()
+        self.network.isolate(self.eu.region)
+        response = self.us.call("POST", "/events", event("stats/us", N), {"Stored-In": "2"})
+        stranded = succeed(response).json["eventId"]
+        self.us.kill()
+        shutil.rmtree(os.path.join(self.us.directory, "data"))
+        post(self.ap, event("stats/ap", N))
+        self.write_checkpoint(None)
+        self.ap.kill()
+        with closing(sqlite3.connect(os.path.join(self.data, "globalstate.db"))) as database, database:
+            database.execute("DELETE FROM kept_entries WHERE journal = 2")  # the rewind point
+        self.network.heal()
+        self.us.start()
+        path = "/peers/ap-south/suspend?stopped=true&force=true"  # a new incarnation votes only if it is forced
+        wait_for_progress("the suspension", lambda: self.us.call("POST", path).status == 200, 60)
+        wait_for_progress("the closing, after which no region accepts the write",
+                          lambda: "closed" in self.eu.state("gs.origin/" + stranded.split("-")[0]), 60)
+        self.ap.start(wait=False)
+        self.wait_returned()
+        self.assertIn("replaced with a snapshot", self.ap.log())
+        assert_replicated("stats/ap", {"n": 5}, *self.cluster)
+        self.assertEqual(self.eu.state("stats/us"), {})
+        self.assert_listed([stranded])
 
     def test_a_restart_before_the_merge_forgets_no_expiry(self) -> None:
         self.start_with_retention(None, "case=365d,*=1s")

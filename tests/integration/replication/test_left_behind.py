@@ -1,4 +1,4 @@
-"""A region that others' logs no longer reach: it puts its log aside, and begins anew with a snapshot.
+"""A region that others' logs no longer reach: it empties its log, and begins anew with a snapshot.
 
 usage: test_left_behind.py GLOBALSTATE
 """
@@ -25,30 +25,22 @@ class LeftBehind(unittest.TestCase):
         wait_for("a sync says so", lambda: failed(False), 12)
         self.assertEqual(failed(True)["peers"][0]["plan"]["method"], "log")
         self.check_anew(eu, ap)
-        aside = [name for name in os.listdir(os.path.join(ap.directory, "data")) if ".aside-" in name]
-        self.assertEqual(len(aside), 1, aside)
-        url = "sqlite:" + os.path.join(ap.directory, "data", aside[0])
-        looked = ap.cluster.run("verify", "--store", url, "--trust", ap.cluster.trust_file)
-        self.assertEqual(looked.returncode, 0, looked)
+        self.assertEqual([name for name in os.listdir(os.path.join(ap.directory, "data")) if "aside" in name], [])
 
     def test_who_is_left_behind_begins_anew_in_postgresql(self):
         server = Postgres()
         self.addCleanup(server.close)
         eu, ap = self.leave_behind(server.create(AP))
         self.check_anew(eu, ap)
-        tables = server.query("SELECT table_name FROM information_schema.tables WHERE table_schema = 'global_state' "
-                              "AND table_name LIKE 'delta_log_aside_%'", AP)
-        self.assertEqual(len(tables), 1, tables)
-        rows = server.query(f"SELECT count(*) FROM global_state.{tables[0][0]}", AP)
-        self.assertGreater(int(rows[0][0]), 0)
+        self.assertEqual(server.query("SELECT tablename FROM pg_tables WHERE tablename ~ 'aside'", AP), [])
 
     def check_anew(self, eu, ap):
-        """ap-south puts its log aside, takes a snapshot, and is a region like any other."""
+        """ap-south empties its log, takes a snapshot, and is a region like any other."""
         def both(value):
             wait_replicated(eu, ap)
             self.assertEqual([node.state("player/p")["gold"] for node in (eu, ap)], [value] * 2)
         wait_for(lambda: f"ap-south begins anew; it says {ap.log()[-1000:]}",
-                 lambda: "the local log was moved to" in ap.log() and ap.ready(), 60)
+                 lambda: "the local log was emptied" in ap.log() and ap.ready(), 60)
         wait_replicated(eu, ap)
         self.assertEqual(ap.states("player"), eu.states("player"))
         self.assertIn("a snapshot was installed", ap.log())
@@ -61,7 +53,7 @@ class LeftBehind(unittest.TestCase):
         ap.kill()
         ap.start()
         both(gold + 2)
-        self.assertEqual(ap.log().count("the local log was moved to"), 1)
+        self.assertEqual(ap.log().count("the local log was emptied"), 1)
 
     def leave_behind(self, url=None):
         """ap-south has something, and eu-west's log begins after what it lacks."""

@@ -141,8 +141,8 @@ EXEMPT = {
     "SELECT min(position) FROM event_store": "Only `verify`, and a request that has found a dropped month or damage, "
                                              "ask where a month begins.",
     "DECLARE oldest": RESET, "DELETE FROM aggregates WHERE version = 0": RESET, "BEGIN; DELETE FROM checkpoints": RESET,
-    "DO $$ DECLARE tables": RESET, "CREATE TABLE delta_log_aside_": RESET, "COPY audit_log (": RESET,
-    "INSERT INTO %s (position, record": RESET, "CREATE TABLE IF NOT EXISTS %s_segments": RESET,
+    "DO $$ DECLARE tables": RESET, "COPY audit_log (": RESET,
+    "INSERT INTO delta_log (position, record": RESET,
     "SELECT number, (extract(epoch FROM time)": RESET,
     "SELECT CASE WHEN EXISTS (SELECT FROM pg_stat_progress_create_index": "It names the command that builds an index.",
     "DO $$ BEGIN IF to_regclass('event_store_": "It creates an empty partition.",

@@ -138,7 +138,7 @@ class DerivedDamage(unittest.TestCase):
             wait_for(self.conditions, lambda: not self.conditions(), 60, every=0.2)
             self.node.stop()
         self.assertEqual(self.verify(), [])
-        self.assertNotIn("aside", self.node.log())
+        self.assertNotIn("emptied", self.node.log())
 
     def test_auxiliary_files(self):
         self.server = None

@@ -70,7 +70,7 @@ class OldBackup(unittest.TestCase):
             self.assertEqual([node.state("t/old")["n"] for node in cluster], [old + 2] * 3)
             for node in cluster:
                 self.assertIn(node.state("t/new")["n"] - writer.acknowledged, range(writer.unknown + 1))
-            self.assertEqual(ap.log().count("the local log was moved to"), 1)
+            self.assertEqual(ap.log().count("the local log was emptied"), 1)
             wait_for("the rights of the restored region can be spent elsewhere",
                      lambda: eu.patch("t/purse", increment("/gold", -100)).status == 200, 60, every=0.5)
 

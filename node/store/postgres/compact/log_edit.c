@@ -3,8 +3,6 @@
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 /* A stored segment and its contents. Damaged lists count as absent, because the node can derive them again. */
@@ -131,14 +129,12 @@ static int run_with_rows(struct gs_pg_link *link, const char *name, const struct
 }
 
 /* Segments do not keep the epoch and the time of a commit. */
-static int insert_rows(struct gs_pg_link *link, const char *table, const struct gs_segment *records) {
-    char sql[512];
-    (void)snprintf(sql, sizeof sql,
-                   "INSERT INTO %s (position, record, origin, first_seq, last_seq, checksum, epoch, stored_at) "
-                   "SELECT *, 0, now() FROM unnest($1::bigint[], $2::bytea[], $3::bytea[], $4::bigint[], $5::bigint[], "
-                   "$6::bytea[]) AS n(place) WHERE (SELECT 1 FROM delta_log WHERE position = place) IS NULL",
-                   table);
-    const int error = gs_pg_link_prepare(link, "", sql);
+static int insert_rows(struct gs_pg_link *link, const struct gs_segment *records) {
+    const int error = gs_pg_link_prepare(
+        link, "",
+        "INSERT INTO delta_log (position, record, origin, first_seq, last_seq, checksum, epoch, stored_at) "
+        "SELECT *, 0, now() FROM unnest($1::bigint[], $2::bytea[], $3::bytea[], $4::bigint[], $5::bigint[], "
+        "$6::bytea[]) AS n(place) WHERE (SELECT 1 FROM delta_log WHERE position = place) IS NULL");
     return error != 0 ? error : run_with_rows(link, "", records, 6);
 }
 
@@ -150,7 +146,7 @@ static int dissolve(struct gs_pg_link *link, uint64_t position, const uint64_t *
     if (error == 0 && loaded.stored.first <= position) {
         error = decode(&loaded);
         const bool is_lost = error == GS_ECORRUPT && kept != NULL;
-        error = is_lost ? 0 : error != 0 ? error : insert_rows(link, "delta_log", &loaded.records);
+        error = is_lost ? 0 : error != 0 ? error : insert_rows(link, &loaded.records);
         error = error != 0 ? error : run_with_rows(link, "restore_lists", &loaded.lists, 2);
         error = error != 0 ? error : gs_pg_run_numbers(link, "drop_segment", &loaded.stored.last, 1, NULL);
         if (error == 0 && is_lost && loaded.stored.first <= *kept) {
@@ -199,27 +195,5 @@ int gs_pg_segments_show_heads(struct gs_pg_link *link) {
         error = dissolve(link, gs_pg_number(segments, i, 0), NULL);
     }
     PQclear(segments);
-    return error;
-}
-
-int gs_pg_segments_copy(struct gs_pg_link *link, const char *table) {
-    struct loaded loaded = {0};
-    int error = link->is_compact ? gs_pg_segment_after(link, 0, &loaded.stored) : 0;
-    while (error == 0 && link->is_compact && loaded.stored.first != UINT64_MAX) {
-        error = decode(&loaded);
-        if (error == GS_ECORRUPT) {
-            char sql[400];
-            (void)snprintf(sql, sizeof sql,
-                           "CREATE TABLE IF NOT EXISTS %s_segments (LIKE log_segments); INSERT INTO %s_segments "
-                           "SELECT * FROM log_segments WHERE last_position = %" PRIu64
-                           "; SELECT stop_sampling('%s_segments')",
-                           table, table, loaded.stored.last, table);
-            error = gs_pg_link_command(link, sql);
-        } else if (error == 0) {
-            error = insert_rows(link, table, &loaded.records);
-        }
-        error = error != 0 ? error : gs_pg_segment_after(link, loaded.stored.last, &loaded.stored);
-    }
-    close_loaded(&loaded);
     return error;
 }

@@ -29,8 +29,6 @@ int gs_pg_segments_release(struct gs_pg_link *link, const struct gs_log_row *row
 int gs_pg_segments_cut(struct gs_pg_link *link, uint64_t after);
 /* Makes sure that delta_log has each origin's newest record, after rows have been deleted or replaced. */
 int gs_pg_segments_show_heads(struct gs_pg_link *link);
-/* Adds the records that only segments have to `table`, a copy of delta_log. Damaged segments go to TABLE_segments. */
-int gs_pg_segments_copy(struct gs_pg_link *link, const char *table);
 
 /* For the files of this folder. */
 struct gs_pg_stored_segment {
