@@ -239,6 +239,19 @@ class Repair(unittest.TestCase):
     def test_truncated_log_and_lost_state(self):
         self.check_truncated(LOSE_ADA)
 
+    def test_a_log_that_no_snapshot_can_repair_is_emptied_once_a_peer_has_it(self):
+        """us-east has its whole log, so it sends that instead of a snapshot."""
+        self.begin(truncated=True)
+        self.us.stop()
+        gain(self.eu, "bob", 3)  # only the damaged store has this write
+        self.eu.stop()
+        self.sql(LOSE_ADA)
+        self.eu.start(wait=False)
+        self.wait_problem(self.eu, "state_lost")
+        self.us.start(wait=False)
+        self.assert_repaired(ada=2, bob=3)
+        self.assertEqual(self.eu.log().count("the local log was emptied"), 1, self.eu.log())
+
     def test_truncated_log_and_lost_idempotency_keys(self):
         self.check_truncated("DELETE FROM kept_entries", on_postgres=True)
 
