@@ -39,8 +39,6 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
 #include "node/core/state/expiry.h"
-#include "node/core/state/expiry_races.h"
-#include "node/core/state/expiry_tombstones.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/packing.h"
 #include "node/core/storage.h"
@@ -249,7 +247,6 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     }
     if (error == 0 && !core->mode.recovering && !update->reload && !core->mode.must_reload && !core->mode.halted) {
         error = gs_expiry_declare_merge(core);
-        error = error != 0 ? error : gs_tombstones_step(core);
         error = error != 0 ? error : gs_catch_up_step(core);
         error = error != 0 ? error : gs_members_step(core, update);
         error = error != 0 ? error : gs_paths_look(core, update);
@@ -275,7 +272,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         error = gs_group_seal(core, update);
         error = error != 0 ? error : gs_keep_consider(core, update);
         error = error == 0 && update->keep != NULL ? gs_unchecked_save(core, update) : error;
-        error = error == 0 && update->keep != NULL ? gs_tombstones_save(core, update) : error;
+        error = error == 0 && update->keep != NULL ? gs_expiry_list_keep(core, update) : error;
         error = error != 0 ? error : gs_truncate_consider(core, update);
         error = error != 0 ? error : gs_compact_consider(core);
         error = error != 0 ? error : gs_cold_step(core, update);

@@ -28,7 +28,6 @@
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
-#include "node/core/state/expiry_tombstones.h"
 #include "node/core/storage.h"
 #include "node/core/waits/copies.h"
 #include "node/model/event_types.h"
@@ -147,8 +146,7 @@ static int recover_record(struct gs_core *core, struct gs_slice bytes) {
     if (core->log.position < core->keep->checkpoint_position) {
         return recover_states(core, &record, &head);
     }
-    int error = gs_tombstones_restore(core);
-    error = error != 0 ? error : gs_registry_resolve(core, &head, &origin);
+    int error = gs_registry_resolve(core, &head, &origin);
     if (error != 0) {
         return error == GS_ESIGNATURE ? GS_ECORRUPT : error;
     }
@@ -259,9 +257,6 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
     if (strcmp(name, GS_NOTE_ROLLBACKS) == 0) {
         return gs_unchecked_restore(core, bytes);
     }
-    if (strcmp(name, GS_NOTE_TOMBSTONES) == 0) {
-        return gs_tombstones_recover(core, bytes);
-    }
     if (strcmp(name, GS_NOTE_TIMER_CRASHES) == 0) {
         return gs_timer_crashes_restore(core, bytes);
     }
@@ -347,7 +342,6 @@ int gs_core_start(struct gs_core *core) {
     if (error == 0) {
         error = gs_digest_start(core);
     }
-    error = error != 0 ? error : gs_tombstones_restore(core);
     error = error != 0 ? error : gs_expiry_list_review(core);
     error = error != 0 ? error : gs_members_start(core);
     if (error != 0) {

@@ -7,12 +7,12 @@
 
 #include <stdbool.h>
 
-/* The events of an expiry (node/core/state/expiry.h). The first one tells applications about it. That event is the
- * announcement, unless there is none or the type has "expiry":"confirmed", in which case it is the deletion. */
-#define GS_EXPIRED_EVENT_TYPE "gs.expired"
-#define GS_EXPIRY_ANNOUNCED_EVENT_TYPE "gs.expiry.announced" /* the announcement that precedes such a deletion */
-#define GS_EXPIRY_DELETED_EVENT_TYPE "gs.expiry.deleted"     /* the deletion after every member's acknowledgment */
-#define GS_EXPIRY_REPLACED_EVENT_TYPE "gs.expiry.replaced"   /* an earlier deletion, because a write reuses the id */
+/* The events of an expiry (node/core/state/expiry.h). Up to release 0.8, gs.expired could also be the announcement,
+ * which gs.expiry.deleted or gs.expiry.replaced then completed. */
+#define GS_EXPIRED_EVENT_TYPE "gs.expired"                   /* the deletion, which applications receive */
+#define GS_EXPIRY_ANNOUNCED_EVENT_TYPE "gs.expiry.announced" /* the announcement that precedes it */
+#define GS_EXPIRY_DELETED_EVENT_TYPE "gs.expiry.deleted"     /* an earlier part of a large deletion */
+#define GS_EXPIRY_REPLACED_EVENT_TYPE "gs.expiry.replaced"   /* only in old logs: a deletion that reused the id early */
 #define GS_MERGE_PENDING_EVENT_TYPE "gs.member.merging"
 
 enum gs_event_property {
@@ -25,7 +25,7 @@ enum gs_event_property {
     /* The return from a suspension never merges it, so a fenced region rejects it. */
     GS_EVENTS_NEED_LEASE = 1 << 4,
     GS_EVENTS_EXPIRE = 1 << 5, /* It announces an expiry, or deletes an expired aggregate. */
-    GS_EVENTS_SILENT = 1 << 6  /* It deletes an aggregate whose expiry an earlier event has reported. */
+    GS_EVENTS_SILENT = 1 << 6  /* It deletes an aggregate whose expiry another event reports. */
 };
 
 /* A system event type of a later version has no property. */

@@ -2,7 +2,7 @@
  * postponed or canceled the expiry. repair.h writes the rollback, the *automatic restoration*.
  *
  * This applies only to a deletion without an announcement. It finishes the restorations that the stores of earlier
- * releases await (node/core/state/expiry_restoration.h).
+ * releases await (node/core/state/expiry_apply.c).
  *
  * The decision waits until every region has acknowledged the postponement. Any region that took the aggregate for
  * expired and created it again has then delivered that write. Such a new aggregate stays, and nothing is restored.

@@ -7,7 +7,7 @@ from expected_failures.programs import Programs
 from expected_failures.stage import expect
 
 HEIR, VOTER, VICTIM = range(3)  # the enums of return_history.h
-MIXED, MIXED_TOO, _, EXPIRING, _, FLAGGED = range(6)
+MIXED, MIXED_TOO, _, _, _, FLAGGED = range(6)
 Step = Tuple[int, int, int, str]  # its number, its region, its aggregate and its text; the cut begins at step 9
 NAME = "{'op':'set','path':'/name','value':1}"
 SCORE = "{'op':'set','path':'/score','value':7}"
@@ -25,27 +25,6 @@ def expect_law(programs: Programs, steps: Sequence[Step], pattern: str, right: L
     suspended, partitioned = (sorted(set(re.findall(pattern, each, re.MULTILINE))) for each in outcomes)
     assert partitioned == right, output.text
     expect(suspended, right)
-
-
-@expected_failure(
-    "A returning region goes back to a checkpoint between the reuse of an id and a concurrent renewal. It has dropped "
-    "the tombstone since, so its ledger then lacks the conflict `reused_id`, which the other regions have.",
-    wrong=["thing/3"], runs_programs=True)
-def return_forgets_reused_id(programs: Programs) -> None:
-    output = programs.run("tests/simulation/test_return_law", "--first", "3387", "--seeds", "1",
-                          "--options", "shipped,strict")
-    expect(output.find(r"has no conflict of (\S+)"), [])
-
-
-@expected_failure(
-    "A merged reuse of an id keeps the old aggregate if other regions have overwritten all of its fields, and if they "
-    "cannot tell it from a successor, because they have applied an earlier deletion or started from a checkpoint.",
-    wrong=["name=2 score=7"], runs_programs=True)
-def merged_reuse_keeps_fields_after_earlier_deletion(programs: Programs) -> None:
-    steps = [(1, HEIR, EXPIRING, f"[{NAME}]"), (2, HEIR, EXPIRING, "[{'op':'unset','path':''}]"),
-             (8, VICTIM, EXPIRING, f"[{NAME},{{'op':'expire','inSeconds':1}}]"),
-             (10, HEIR, EXPIRING, "[{'op':'set','path':'/name','value':2}]"), (45, VICTIM, EXPIRING, f"[{SCORE}]")]
-    expect_law(programs, steps, r"^thing/3: ?(.*)", ["score=7"])
 
 
 @expected_failure(
@@ -97,14 +76,4 @@ def snapshot_hides_merged_violation(programs: Programs) -> None:
     wrong=["the validators do not become idle"], runs_programs=True)
 def snapshot_hides_pending_compensation(programs: Programs) -> None:
     output = programs.run("tests/simulation/test_return_law", "--first", "246880000029", "--seeds", "1")
-    expect(output.find(r"^seed \d+: (.*)"), [])
-
-
-@expected_failure(
-    "An isolated region removes an aggregate's last field and creates it anew, while another region reuses the id. "
-    "After a partition, the isolated region deletes its aggregate. After a return, the tombstones take it for a "
-    "successor, so the two merge.",
-    wrong=["the runs differ"], runs_programs=True)
-def return_differs_after_short_expiries(programs: Programs) -> None:
-    output = programs.run("tests/simulation/test_return_law", "--first", "1386", "--seeds", "1", "--options", "shipped")
     expect(output.find(r"^seed \d+: (.*)"), [])

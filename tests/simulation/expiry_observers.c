@@ -147,7 +147,6 @@ static void apply_event(struct observer *observer, bool is_clients) {
                (unsigned long long)observer->version, (int)observer->cursor.event->event_type.length,
                (const char *)observer->cursor.event->event_type.bytes, (int)json.length, (const char *)json.bytes);
     }
-    observer->seen[SIM_SAW_LATE_DELETION] += correction == GS_CORRECTION_UNSET;
     gs_reader_init(&reader, value.bytes, value.length);
     for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0; left--) {
         apply_op(observer, gs_skip_value(&reader), is_clients);
@@ -212,7 +211,6 @@ static void take(struct observer *observer) {
         if (corrects && gs_expiry_seek_reinstated(&observer->cursor) == 0) {
             assert_int_equal(gs_expiry_is_void(&observer->cursor, &is_void), 0);
             observer->was_told |= !is_void;
-            observer->seen[SIM_SAW_REINSTATED]++;
         }
     }
     observer->taken = observer->event_count;

@@ -269,24 +269,10 @@ static int look_up(void *context, struct gs_slice type, struct gs_slice id, uint
     return 0;
 }
 
-/* A cut can go back to a checkpoint whose tombstones have been dropped since. The replay then misses the conflicts of
- * their reused ids (expected failure return_forgets_reused_id). */
-static bool may_be_missing(const struct sim_world *world, const struct gs_ledger_entry *entry) {
-    const size_t names = entry->type.length + entry->id.length;
-    struct gs_reader reader;
-    gs_reader_init(&reader, entry->bytes + names, entry->length - names);
-    (void)gs_read_array(&reader, UINT32_MAX);
-    (void)gs_read_str(&reader, SIZE_MAX);
-    (void)gs_read_uint(&reader);
-    return gs_slice_is(gs_read_str(&reader, SIZE_MAX), "reused_id") && world->cuts > 0 &&
-           (sim_options_pinned() & SIM_OPTION_STRICT) == 0;
-}
-
 /* Each meeting of `whole` is in `kept`, to the byte. Numbers may differ: the log has an order of application for every
- * aggregate, not between them. Returns the number of missing entries that are tolerated. */
-static uint64_t compare_ledgers(struct sim_world *world, const struct sim_node *node, const struct gs_core *kept,
-                                const struct gs_core *whole) {
-    uint64_t missing = 0;
+ * aggregate, not between them. */
+static void compare_ledgers(struct sim_world *world, const struct sim_node *node, const struct gs_core *kept,
+                            const struct gs_core *whole) {
     for (const struct gs_ledger_entry *entry = whole->ledger->newest; entry != NULL; entry = entry->older) {
         const struct gs_ledger_entry *other = kept->ledger->newest;
         while (other != NULL && other->fingerprint != entry->fingerprint) {
@@ -295,16 +281,12 @@ static uint64_t compare_ledgers(struct sim_world *world, const struct sim_node *
         if (gs_erasure_has(whole, entry->type, entry->id)) {
             continue; /* the log still has the changes that an erasure is about to remove */
         }
-        if (other == NULL && may_be_missing(world, entry)) {
-            missing++;
-        } else if (other == NULL || other->length != entry->length ||
-                   memcmp(other->bytes, entry->bytes, entry->length) != 0) {
+        if (other == NULL || other->length != entry->length || memcmp(other->bytes, entry->bytes, entry->length) != 0) {
             sim_fail(world, "keep: node %u has %s conflict of %.*s/%.*s from what it kept than from its log",
                      node->index, other == NULL ? "no" : "another", (int)entry->type.length,
                      (const char *)entry->type.bytes, (int)entry->id.length, (const char *)entry->id.bytes);
         }
     }
-    return missing;
 }
 
 static bool has_proposal(const struct gs_closings *closings, const struct gs_proposal *p) {
@@ -356,7 +338,7 @@ void sim_keep_check(struct sim_world *world, const struct sim_node *node, const 
     struct gs_core_stats b;
     gs_core_get_stats(kept, &a);
     gs_core_get_stats(whole, &b);
-    a.conflicts_known += compare_ledgers(world, node, kept, whole);
+    compare_ledgers(world, node, kept, whole);
     /* How long ago a request was is up to the clock at the time: where that is wrong, one of the two may forget more.
      */
     bool same_requests = a.requests_known == b.requests_known || world->plan.wrong_clocks;

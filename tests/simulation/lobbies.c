@@ -6,9 +6,11 @@
 #include "node/core/state/cells.h"
 #include "node/history/past.h"
 #include "node/model/event_types.h"
+#include "node/model/render/event_changes.h"
 #include "tests/simulation/expiry_observers.h"
 #include "tests/simulation/homes.h"
 #include "tests/simulation/log_reader.h"
+#include "tests/simulation/old_expiries.h"
 #include "tests/simulation/return_history.h"
 #include "tests/simulation/sessions.h"
 #include "tests/simulation/verdicts.h"
@@ -25,8 +27,7 @@
 
 #include <cmocka.h>
 
-#define CONFIRMED_TYPE SIM_THING
-#define DEFAULT_TYPE SIM_BAG
+#define REPORTED_TYPE SIM_BAG
 #define TWIN_TYPE SIM_PILE
 #define EVENT_TYPE "deed"
 
@@ -46,7 +47,7 @@ enum ending { ONLY_EXPIRES, IS_REUSED, IS_DELETED, IS_UNSET };
 struct lobby {
     char id[2];
     enum ending ending;
-    bool is_confirmed, has_gold, spends, wants_successor;
+    bool is_reported_early, has_gold, spends, wants_successor;
     uint32_t players;   /* the set of regions that write to it */
     uint32_t successor; /* the only region that creates its successor */
     uint32_t edits_left;
@@ -62,8 +63,8 @@ struct request {
     enum purpose purpose;
     uint32_t node;
     uint64_t epoch;
-    int64_t sent_ms; /* by the node's clock */
-    bool is_accepted;
+    int64_t sent_ms;      /* by the node's clock */
+    struct gs_head event; /* its seq is 0 unless the write was accepted */
 };
 
 struct sim_lobbies {
@@ -83,7 +84,7 @@ static struct gs_slice text(const char *string) {
 }
 
 static struct gs_slice type_of(const struct lobby *lobby) {
-    return text(lobby->is_confirmed ? CONFIRMED_TYPE : DEFAULT_TYPE);
+    return text(lobby->is_reported_early ? REPORTED_TYPE : SIM_THING);
 }
 
 static uint32_t below(struct sim_lobbies *all, uint32_t bound) {
@@ -360,7 +361,7 @@ static const char *find_fault(const struct sim_lobbies *all, const struct reques
     if (has(pair->state, "new") && has(pair->oracle, "removed") && number_of(pair->state, "b") != lobby->has_gold) {
         return "shows removed gold";
     }
-    if (has(pair->oracle, "removed") || (lobby->reuses > 0 && !lobby->is_confirmed) || has(pair->oracle, "succeeded")) {
+    if (has(pair->oracle, "removed") || has(pair->oracle, "succeeded")) {
         return NULL;
     }
     if (!pair->view->exists) {
@@ -388,7 +389,10 @@ static void check_response(struct sim_lobbies *all, struct request *request) {
     for (uint32_t i = 0; i < command->request.write.count && error == 0; i++) {
         error = command->result.write.items[i].error;
     }
-    request->is_accepted = error == 0;
+    if (error == 0) {
+        const struct gs_write_result *result = command->result.write.items;
+        request->event = (struct gs_head){.origin = result->origin, .seq = result->seq};
+    }
     lobby->is_removed |= request->purpose == REMOVAL && error == 0;
     const bool is_uncertain = error == GS_ENOTSTORED || error == GS_ESTORE;
     lobby->reuses -= request->purpose == SUCCESSION && error != 0 && !is_uncertain;
@@ -421,21 +425,34 @@ void sim_lobbies_poll(struct sim_lobbies *all) {
     }
 }
 
+void sim_lobbies_forgive(struct sim_lobbies *all, uint32_t node) {
+    for (uint32_t i = 0; i < all->count; i++) {
+        all->requests[i].event.seq = all->requests[i].node == node ? 0 : all->requests[i].event.seq;
+    }
+}
+
+uint32_t sim_lobbies_count_hidden(const struct sim_lobbies *all, uint32_t node, bool with_rights) {
+    uint32_t count = 0;
+    for (const struct lobby *lobby = all->lobbies; lobby < all->lobbies + LOBBIES; lobby++) {
+        const struct gs_cell *cell = gs_cell_find(all->world->nodes[node].core, type_of(lobby), text(lobby->id));
+        count += cell != NULL && cell->expired && (with_rights || cell->expiry != 0);
+    }
+    return count;
+}
+
 bool sim_lobbies_are_settled(struct sim_lobbies *all) {
     bool is_settled = all->first_open == all->count;
     for (const struct sim_node *node = all->world->nodes; node < all->world->nodes + all->world->plan.nodes; node++) {
-        is_settled = is_settled && node->core != NULL && (int64_t)sim_node_wall_ms(all->world, node) > all->due_ms;
-        for (const struct lobby *lobby = all->lobbies; lobby < all->lobbies + LOBBIES && is_settled; lobby++) {
-            const struct gs_cell *cell = gs_cell_find(node->core, type_of(lobby), text(lobby->id));
-            is_settled = cell == NULL || !cell->expired;
-        }
+        is_settled = is_settled && node->core != NULL && (int64_t)sim_node_wall_ms(all->world, node) > all->due_ms &&
+                     sim_lobbies_count_hidden(all, node->index, true) == 0;
     }
     return is_settled;
 }
 
 /* What one node's log has about a lobby. */
 struct story {
-    bool is_announced, is_reported, is_deleted, is_replaced;
+    bool is_announced, is_reported;
+    uint32_t deletions;
     bool has_missed_write; /* an edit follows a deletion that claims to have all of them */
 };
 
@@ -464,25 +481,37 @@ static void note_event(void *context, const gs_origin *origin, const struct gs_e
     }
     struct story *story = &stories->of[lobby - stories->all->lobbies];
     const struct gs_slice type = event->event_type;
-    story->is_announced |=
-        gs_slice_is(type, lobby->is_confirmed ? GS_EXPIRY_ANNOUNCED_EVENT_TYPE : GS_EXPIRED_EVENT_TYPE);
-    story->is_deleted |= gs_slice_is(type, lobby->is_confirmed ? GS_EXPIRED_EVENT_TYPE : GS_EXPIRY_DELETED_EVENT_TYPE);
+    story->is_announced |= gs_event_announces_expiry(event);
+    story->deletions += gs_event_type_has(type, GS_EVENTS_EXPIRE) && !gs_event_announces_expiry(event);
     story->is_reported |= gs_slice_is(type, GS_EXPIRED_EVENT_TYPE);
-    story->is_replaced |= gs_slice_is(type, GS_EXPIRY_REPLACED_EVENT_TYPE);
-    if (story->is_deleted && gs_slice_is(type, EVENT_TYPE)) {
+    if (story->deletions > 0 && gs_slice_is(type, EVENT_TYPE)) {
         (void)snprintf(actor, sizeof actor, "%.*s", (int)event->actor.length, (const char *)event->actor.bytes);
         story->has_missed_write |= stories->all->requests[strtoul(actor, NULL, 10)].purpose == EDIT;
     }
 }
 
+static bool is_listed(const struct sim_lobbies *all, const struct request *request) {
+    struct gs_command *forks = sim_session_submit(all->world, request->node, gs_command_new(GS_COMMAND_FORKS));
+    bool found = false;
+    assert_null(forks->owner);
+    for (uint32_t i = 0; i < forks->result.forks.rejection_count; i++) {
+        const struct gs_import_rejection *it = &forks->result.forks.rejections[i];
+        found |= it->seq == request->event.seq && gs_origin_equal(&it->origin, &request->event.origin);
+    }
+    gs_command_free(forks);
+    return found;
+}
+
 /* A return omits a whole event, so the twin alone would not reveal its loss. */
-static bool lacks_accepted_write(const struct sim_lobbies *all, const struct lobby *lobby, const struct pair *pair) {
+static bool lacks_accepted_write(const struct sim_lobbies *all, const struct lobby *lobby, const struct pair *pair,
+                                 bool may_be_listed) {
     bool lacks = false;
     for (uint32_t i = 0; i < all->count && !lacks; i++) {
         char number[16];
-        if (all->requests[i].lobby == lobby && all->requests[i].is_accepted) {
-            (void)snprintf(number, sizeof number, "%u", i);
-            lacks = !has(pair->oracle, number);
+        (void)snprintf(number, sizeof number, "%u", i);
+        if (all->requests[i].lobby == lobby && all->requests[i].event.seq > 0 && !has(pair->oracle, number)) {
+            lacks = !may_be_listed || !is_listed(all, &all->requests[i]);
+            all->seen[SIM_SAW_LISTED] += !lobby->has_gold;
         }
     }
     return lacks;
@@ -501,20 +530,20 @@ static const char *find_successor_fault(const struct lobby *lobby, const struct 
 static const char *find_final_fault(const struct sim_lobbies *all, const struct lobby *lobby, const struct pair *pair,
                                     const struct story *story) {
     const bool is_renewed = pair->until_ms > all->due_ms;
-    /* A return lists what spends rights. If its log begins after the cut, it also lists writes to a removed lobby. */
-    const bool may_be_listed =
-        lobby->spends || (lobby->has_gold && lobby->ending != ONLY_EXPIRES) ||
-        (all->world->plan.retention_ms > 0 && (story->is_replaced || lobby->ending == IS_DELETED));
+    /* A return lists what spends rights, and the writes to a lobby whose expiry was announced. After a snapshot, it
+     * lists those to any lobby whose time may have changed. */
+    const bool may_be_listed = lobby->spends || (lobby->has_gold && lobby->ending != ONLY_EXPIRES) ||
+                               story->is_announced || all->world->plan.retention_ms > 0;
     if (pair->view->is_expired) {
         return "is still hidden";
     }
-    if (!story->is_replaced && (story->has_missed_write || (story->is_deleted && is_renewed))) {
+    if (story->has_missed_write || (story->deletions > 0 && is_renewed)) {
         return "was deleted too early";
     }
-    if (story->is_replaced && (lobby->is_confirmed || lobby->reuses == 0)) {
-        return "was replaced without a reason";
+    if (story->deletions > 1) {
+        return "was deleted twice";
     }
-    if (!may_be_listed && lacks_accepted_write(all, lobby, pair)) {
+    if (lacks_accepted_write(all, lobby, pair, may_be_listed)) {
         return "lacks an accepted write";
     }
     if (has(pair->oracle, "succeeded")) {
@@ -524,7 +553,7 @@ static const char *find_final_fault(const struct sim_lobbies *all, const struct 
     if (!is_renewed && pair->view->exists) {
         return "has outlived its time";
     }
-    if (has(pair->oracle, "removed") || story->is_replaced || pair->until_ms == 0) {
+    if (has(pair->oracle, "removed") || pair->until_ms == 0) {
         return NULL;
     }
     return is_renewed ? (equals_twin(pair) ? NULL : "was renewed, but is damaged")
@@ -570,13 +599,11 @@ static bool is_revived(const struct pair *pair, const struct story *story) {
 static void count_situations(struct sim_lobbies *all, const struct lobby *lobby, const struct pair *pair,
                              const struct story *story) {
     if (is_revived(pair, story)) {
-        all->seen[lobby->is_confirmed ? SIM_SAW_CONFIRMED_REVIVAL : SIM_SAW_REVIVAL]++;
+        all->seen[lobby->is_reported_early ? SIM_SAW_REPORTED_REVIVAL : SIM_SAW_REVIVAL]++;
         all->seen[SIM_SAW_CANCELED_REVIVAL] += pair->until_ms == NEVER;
         all->seen[SIM_SAW_REJECTION] += lobby->has_rejection;
     }
-    all->seen[SIM_SAW_DELETION] += story->is_deleted;
-    all->seen[SIM_SAW_EARLY_REUSE] += story->is_replaced;
-    all->seen[SIM_SAW_REPLACED_RENEWAL] += story->is_replaced && pair->until_ms > all->due_ms;
+    all->seen[SIM_SAW_DELETION] += story->deletions;
     all->seen[SIM_SAW_NEW_GOLD] += lobby->has_gold && has(pair->state, "new");
     all->seen[SIM_SAW_FRAGMENT] += lobby->has_fragment;
 }
@@ -592,7 +619,7 @@ static void check_lobby(struct sim_lobbies *all, struct lobby *lobby, uint32_t n
     }
     const struct pair pair = read_pair(request->command);
     report(all, request, &pair, find_final_fault(all, lobby, &pair, story));
-    const bool has_all_writes = !story->is_replaced && lobby->ending < IS_DELETED;
+    const bool has_all_writes = lobby->ending < IS_DELETED;
     sim_observe_expiries(all->world, node, type_of(lobby), lobby->id, has_all_writes ? pair.twin : text(""), all->seen);
     if (node == 0 && !all->world->failed) {
         count_situations(all, lobby, &pair, story);
@@ -637,7 +664,7 @@ static void draw_lobby(struct sim_lobbies *all, uint32_t number) {
     const uint32_t nodes = all->world->plan.nodes;
     struct lobby *lobby = &all->lobbies[number];
     *lobby = (struct lobby){.id = {(char)('a' + number)}, .ending = endings[number]};
-    lobby->is_confirmed = below(all, 3) == 0;
+    lobby->is_reported_early = below(all, 4) == 0;
     lobby->has_gold = lobby->ending == IS_UNSET || below(all, 2) == 0;
     lobby->spends = lobby->has_gold && below(all, 2) == 0;
     lobby->wants_successor = lobby->ending == IS_DELETED ? below(all, 2) == 0 : lobby->ending != ONLY_EXPIRES;
@@ -654,16 +681,18 @@ struct sim_lobbies *sim_lobbies_open(struct sim_world *world, bool is_verbose, u
     all->rng.state = ~world->plan.seed;
     all->is_verbose = is_verbose;
     all->seen = seen;
+    sim_old_expiries_report(REPORTED_TYPE);
+    const uint32_t nodes = world->plan.nodes - (world->nodes[world->plan.nodes - 1].core == NULL);
     for (uint32_t i = 0; i < LOBBIES; i++) {
         draw_lobby(all, i);
         if (all->lobbies[i].ending >= IS_DELETED || below(all, 5) > 0) { /* the others begin during the faults */
-            create(all, &all->lobbies[i], below(all, world->plan.nodes));
+            create(all, &all->lobbies[i], below(all, nodes));
         }
     }
     sim_run(world, SPREAD_MS);
     for (struct lobby *lobby = all->lobbies; lobby < all->lobbies + LOBBIES; lobby++) {
         for (uint32_t left = lobby->is_created && lobby->has_gold ? 1 + below(all, 2) : 0; left > 0; left--) {
-            const uint32_t node = below(all, world->plan.nodes);
+            const uint32_t node = below(all, nodes);
             send_edit(all, lobby, node, below(all, 4) == 0 ? GOLD("100,'once':'welcome'") : GOLD("100"), 0);
         }
     }

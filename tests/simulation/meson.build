@@ -192,14 +192,13 @@ test('simulation-return-law-regressions', test_return_law, args: ['--first', '1'
 
 test_expiry_law = executable(
   'test_expiry_law',
-  files('expiry_observers.c', 'lobbies.c', 'test_expiry_law.c'),
+  files('deposits.c', 'expiry_observers.c', 'lobbies.c', 'old_expiries.c', 'test_expiry_law.c'),
+  link_args: ['-Wl,--wrap=gs_write_own'],
   link_with: simulation,
   dependencies: [cheap_signatures, core, verdicts, test_batches, cmocka],
   kwargs: unoptimized_test,
 )
 test('simulation-expiry-law', test_expiry_law, args: ['--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 600)
-test('simulation-reuse-before-a-paused-merge', test_expiry_law, args: ['--first', '1200562', '--seeds', '1'], suite: 'simulation', timeout: 60)
-test('simulation-deletion-before-its-announcement', test_expiry_law, args: ['--first', '9101239', '--seeds', '1'], suite: 'simulation', timeout: 60)
 test('simulation-only-rights-at-the-rewind-point', test_expiry_law, args: ['--first', '1202811', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 test('simulation-failure-scenes', executable(
@@ -237,7 +236,7 @@ test('simulation-tally', executable(
 test('simulation-expiry', executable(
   'test_expiry',
   files('test_expiry.c'),
-  link_args: ['-Wl,--wrap=gs_joining_has_others'],
+  link_args: ['-Wl,--wrap=gs_joining_has_others', '-Wl,--wrap=gs_acting_count_others', '-Wl,--wrap=gs_expiry_is_owner'],
   link_with: simulation,
   dependencies: [core, verdicts, test_batches, cmocka],
   kwargs: unoptimized_test,
@@ -245,7 +244,8 @@ test('simulation-expiry', executable(
 
 test('simulation-expiry-rollbacks', executable(
   'test_expiry_rollbacks',
-  files('test_expiry_rollbacks.c'),
+  files('expiry_observers.c', 'old_expiries.c', 'test_expiry_rollbacks.c'),
+  link_args: ['-Wl,--wrap=gs_write_own'],
   link_with: simulation,
   dependencies: [core, verdicts, test_batches, cmocka],
   kwargs: unoptimized_test,

@@ -4,7 +4,7 @@
 #include "node/core/origins/merged.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
-#include "node/core/state/expiry_races.h"
+#include "node/model/event_types.h"
 #include "node/core/state/ledger.h"
 #include "node/history/past.h"
 #include "node/model/commands/write.h"

@@ -169,6 +169,9 @@ static bool any_follows_only_rights(const struct sim_disk *disk, struct gs_histo
 }
 
 bool sim_rewind(struct sim_world *world, struct sim_node *node, uint64_t after, bool is_suspension) {
+    if (node->cannot_rewind) {
+        return false;
+    }
     struct sim_disk *disk = &node->disk;
     struct gs_history_reader *reader = sim_log_reader_new(disk);
     struct gs_keep *checkpoint = NULL;

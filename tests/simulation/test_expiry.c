@@ -1,15 +1,18 @@
 /* Expiry between regions: scenes in which one race is staged to the millisecond, and seeded worlds in which sessions
- * are written, expire and are created again under partitions, restarts and clocks that differ. Most of them also run
+ * are written, expire and are created again under partitions, restarts and clocks that differ. Some of them run
  * with regions that delete without an announcement and restore afterward, as earlier releases did.
  *
  * usage: test_expiry [WORLDS [FIRST_SEED]] */
-#include "node/core/closing/private.h"
-#include "node/core/state/expiry_races.h"
+#include "node/core/closing/closing.h"
 #include "node/core/storage.h"
+#include "node/model/event_types.h"
 #include "tests/simulation/checks.h"
+#include "tests/simulation/drains.h"
 #include "tests/simulation/options.h"
 #include "tests/simulation/rollbacks.h"
 #include "tests/simulation/sessions.h"
+
+#include <globalstate/expiry.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -60,9 +63,28 @@ static const struct sim_world *running; /* for MIXED */
 bool __real_gs_joining_has_others(const struct gs_core *core);
 bool __wrap_gs_joining_has_others(const struct gs_core *core);
 
+uint32_t __real_gs_acting_count_others(const struct gs_core *core);
+uint32_t __wrap_gs_acting_count_others(const struct gs_core *core);
+
+static bool announces(const struct gs_core *core) {
+    return style == ANNOUNCING || (style == MIXED && core != running->nodes[A].core);
+}
+
 bool __wrap_gs_joining_has_others(const struct gs_core *core) {
-    const bool announces = style == ANNOUNCING || (style == MIXED && core != running->nodes[A].core);
-    return announces && __real_gs_joining_has_others(core);
+    return announces(core) && __real_gs_joining_has_others(core);
+}
+
+uint32_t __wrap_gs_acting_count_others(const struct gs_core *core) {
+    return announces(core) ? __real_gs_acting_count_others(core) : 0;
+}
+
+bool __real_gs_expiry_is_owner(const struct gs_core *core, const struct gs_cell *cell, const struct gs_expiry *expiry);
+bool __wrap_gs_expiry_is_owner(const struct gs_core *core, const struct gs_cell *cell, const struct gs_expiry *expiry);
+
+/* The other regions left the deletion to the setter for some seconds. */
+bool __wrap_gs_expiry_is_owner(const struct gs_core *core, const struct gs_cell *cell, const struct gs_expiry *expiry) {
+    return announces(core) ? __real_gs_expiry_is_owner(core, cell, expiry)
+                           : gs_expiry_find_owner(core, &expiry->set.origin) == core->origins.self;
 }
 
 static int open_warm(void **state) {
@@ -135,7 +157,6 @@ static void assert_settles_to(struct sim_world *world, const char *state) {
     for (uint32_t i = 0; i < NODES; i++) {
         assert_state(world, i, state);
         assert_int_equal(world->nodes[i].core->expiries->hidden, 0);
-        assert_int_equal(world->nodes[i].core->expiries->tombstones.table.count, 0);
     }
 }
 
@@ -173,38 +194,7 @@ static void test_it_is_gone_before_the_deletion_arrives(void **state) {
     assert_settles_to(world, "");
 }
 
-static void test_a_new_session_survives_every_pending_deletion(void **state) {
-    struct sim_world *world = *state;
-    uint64_t at_ms = create(world);
-    write_every_type(world, B, WITHOUT_RIGHTS);
-    sim_run(world, 100);
-    sim_sessions_isolate(world, B, true);
-    run_to(world, at_ms);
-    accept_write(world, B, "[{'op':'increment','path':'/n','by':1}]");
-    assert_state(world, B, "{'n':1}");
-    assert_settles_to(world, "{'n':1}");
-}
-
-/* Region A forgets its tombstone, and region B hears of the deletion while it is starting. */
-static void test_the_writer_deletes_its_own_late_writes(void **state) {
-    struct sim_world *world = *state;
-    uint64_t at_ms = create(world);
-    sim_sessions_isolate(world, B, true);
-    write_every_type(world, B, WITHOUT_RIGHTS);
-    run_to(world, at_ms + 100);
-    sim_sessions_restart(world, A);
-    sim_sessions_restart(world, C);
-    sim_node_crash(world, &world->nodes[B]);
-    /* After a reboot it waits for every peer, and region C is cut off. */
-    world->nodes[B].has_numbered = world->nodes[B].goes_on = false;
-    sim_node_start(world, &world->nodes[B]);
-    sim_set_links(world, &world->nodes[B], 1U << A, false);
-    sim_run(world, 1000);
-    assert_true(world->nodes[B].core->mode.waiting_for_peers);
-    assert_settles_to(world, "");
-}
-
-/* Region B never hears of the deletion, and its own turn comes seconds later. */
+/* The writes of region B are still on their way when region A wants to create the session again. */
 static void test_a_late_write_is_never_seen(void **state) {
     struct sim_world *world = *state;
     uint64_t at_ms = create(world);
@@ -218,6 +208,34 @@ static void test_a_late_write_is_never_seen(void **state) {
         assert_state(world, A, "{'n':1}");
     }
     assert_settles_to(world, "{'n':1}");
+}
+
+static void count_deletion(void *count, const gs_origin *origin, const struct gs_event *event) {
+    (void)origin;
+    *(uint32_t *)count += gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE) ? 1 : 0;
+}
+
+static uint32_t count_deletions(struct sim_world *world, uint32_t node) {
+    uint32_t count = 0;
+    sim_disk_visit(world, &world->nodes[node].disk, count_deletion, &count);
+    return count;
+}
+
+static void test_an_id_is_not_reused_before_the_deletion(void **state) {
+    static const char add[] = "[{'op':'increment','path':'/n','by':1}]";
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, B, true);
+    write_every_type(world, B, OLD_WRITES);
+    run_to(world, at_ms);
+    for (uint32_t i = 0; i < NODES; i++) {
+        assert_int_equal(sim_session_write(world, i, "s", add), GS_EOVERLOADED);
+        assert_int_equal(count_deletions(world, i), 0);
+    }
+    sim_sessions_isolate(world, B, false);
+    accept_write(world, C, add);
+    assert_settles_to(world, "{'n':1}");
+    assert_int_equal(count_deletions(world, A), 1);
 }
 
 static void test_a_write_that_did_not_know_the_time(void **state) {
@@ -321,7 +339,7 @@ static void test_a_restoration_waits_until_all_regions_have_the_postponement(voi
     accept_write(world, C, "[{'op':'increment','path':'/n','by':1}]");
     sim_set_links(world, &world->nodes[B], 1U << A, false);
     repair(world, 15000);
-    assert_settles_to(world, style == DIRECT ? "{'n':1,'score':7}" : "{'n':1}");
+    assert_settles_to(world, "{'n':1,'score':7}");
 }
 
 /* Region C is upgraded first, and announces the expiry. Its clock is behind when it deletes its own late write. */
@@ -351,6 +369,7 @@ static void restore_beside_leftover_time(struct sim_world *world, uint32_t linke
     sim_sessions_isolate(world, B, true);
     accept_write(world, B, "[{'op':'expire','inSeconds':3600}]");
     run_to(world, at_ms + 1000);
+    style = ANNOUNCING;
     sim_sessions_restart(world, B); /* It deletes nothing in its first seconds. */
     sim_sessions_isolate(world, B, false);
     sim_run(world, linked_ms);
@@ -367,9 +386,9 @@ static void test_the_removal_of_a_leftover_time_undoes_no_restoration(void **sta
     restore_beside_leftover_time(*state, 1000, true);
 }
 
-/* Region A has its turn to remove the time before it restores the session. */
+/* Region B removes the time before region A restores the session. */
 static void test_the_removal_of_a_leftover_time_prevents_no_restoration(void **state) {
-    restore_beside_leftover_time(*state, 3000, false);
+    restore_beside_leftover_time(*state, 7000, false);
 }
 
 /* Nothing is left of the session when the regions meet, so the next write creates a new one. */
@@ -468,18 +487,6 @@ static void test_a_time_that_a_deletion_removed_does_not_return(void **state) {
     assert_int_equal(sim_session_read(world, A, "s").expires_ms, 0);
 }
 
-/* The postponement and its own expiry both arrive after the session was created again. */
-static void test_an_expired_postponement_spares_the_new_session(void **state) {
-    struct sim_world *world = *state;
-    uint64_t at_ms = create(world);
-    sim_sessions_isolate(world, B, true);
-    accept_write(world, B, "[{'op':'set','path':'/score','value':7},{'op':'expire','inSeconds':5}]");
-    run_to(world, at_ms + 10);
-    accept_write(world, A, "[{'op':'increment','path':'/n','by':1}]");
-    sim_run(world, 10000);
-    assert_settles_to(world, "{'n':1}");
-}
-
 static void test_a_restarted_region_hears_of_a_postponement_before_it_deletes(void **state) {
     struct sim_world *world = *state;
     uint64_t at_ms = create(world);
@@ -513,22 +520,15 @@ static void test_a_new_counter_inherits_no_rights(void **state) {
     assert_settles_to(world, "{'gold':7}");
 }
 
-static void count_deletion(void *count, const gs_origin *origin, const struct gs_event *event) {
-    (void)origin;
-    *(uint32_t *)count += gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE) ? 1 : 0;
-}
-
 /* Region C receives the event in which region B spends its rights before the deletion that caused it. */
 static void test_spent_rights_cause_no_second_deletion(void **state) {
     struct sim_world *world = *state;
     const uint64_t at_ms = create_with_rights_everywhere(world);
-    uint32_t deletions = 0;
     sim_set_links(world, &world->nodes[C], 1U << A, true);
     world->nodes[C].clock_offset_ms -= 2000;
     run_to(world, at_ms + 10000);
     assert_settles_to(world, "");
-    sim_disk_visit(world, &world->nodes[A].disk, count_deletion, &deletions);
-    assert_int_equal(deletions, 1);
+    assert_int_equal(count_deletions(world, A), 1);
 }
 
 static void test_rights_of_an_unreachable_region_stay_hidden(void **state) {
@@ -547,31 +547,13 @@ static void test_a_new_counter_waits_for_the_rights_of_a_stalled_region(void **s
     uint64_t at_ms = create(world);
     accept_write(world, B, "[" GOLD(200) "]");
     sim_run(world, 100);
-    world->nodes[B].paused_until_ms = world->now_ms + TTL_MS + 1500;
+    world->nodes[B].paused_until_ms = world->now_ms + TTL_MS + (style == DIRECT ? 1500 : 3500);
     world->nodes[B].clock_offset_ms -= 4000;
     run_to(world, at_ms);
-    assert_int_equal(sim_session_write(world, A, "s", "[" GOLD(7) "]"), GS_EBOUND);
+    assert_int_equal(sim_session_write(world, A, "s", "[" GOLD(7) "]"), style == DIRECT ? GS_EBOUND : GS_EOVERLOADED);
     assert_settles_to(world, "");
     accept_write(world, A, "[" GOLD(7) "]");
     assert_settles_to(world, "{'gold':7}");
-}
-
-/* Each region is cut off once, so the keeper, who alone can spend a grant, is the writer, the creator and neither. */
-static void test_a_new_counter_inherits_no_late_grant(void **state) {
-    struct sim_world *world = *state;
-    for (uint32_t writer = 0; writer < NODES; writer++) {
-        char ops[160];
-        (void)snprintf(ops, sizeof ops, "[{'op':'increment','path':'/gold','by':50,'once':'late%u'}]", writer);
-        accept_write(world, A, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':5,'once':'first'}]");
-        sim_run(world, 3000);                                              /* the regions agree on keepers */
-        accept_write(world, A, "[{'op':'set','path':'/gold','value':0}]"); /* old rights would block the new counter */
-        uint64_t at_ms = create(world);
-        sim_sessions_isolate(world, writer, true);
-        accept_write(world, writer, ops);
-        run_to(world, at_ms);
-        accept_write(world, (writer + 1) % NODES, "[" GOLD(7) "]");
-        assert_settles_to(world, "{'gold':7}");
-    }
 }
 
 static void test_a_wrong_clock_hides_nothing_once_it_is_known(void **state) {
@@ -602,59 +584,6 @@ static void test_a_clock_that_is_set_back_shows_it_again(void **state) {
     sim_run(world, 50); /* a state that is not in memory is loaded first */
     assert_int_equal(sim_sessions_count(world, B), 1);
     assert_settles_to(world, "{'n':1}");
-}
-
-/* The keeper restarts before the grant arrives, and again after it has spent it. */
-static void test_a_restart_forgets_no_reuse(void **state) {
-    struct sim_world *world = *state;
-    for (uint32_t writer = 0; writer < NODES; writer++) {
-        char ops[160];
-        (void)snprintf(ops, sizeof ops, "[{'op':'increment','path':'/gold','by':2,'once':'late%u'}]", writer);
-        accept_write(world, A, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':5,'once':'first'}]");
-        sim_run(world, 3000);
-        accept_write(world, A, "[{'op':'set','path':'/gold','value':0}]");
-        const uint64_t at_ms = create(world);
-        sim_sessions_isolate(world, writer, true);
-        accept_write(world, writer, ops);
-        run_to(world, at_ms);
-        accept_write(world, (writer + 1) % NODES, "[" GOLD(7) "]");
-        sim_run(world, 100);
-        sim_run(world, 100);
-        accept_write(world, (writer + 2) % NODES, "[{'op':'increment','path':'/gold','by':10}]");
-        for (uint32_t i = 0; i < 4; i++) {
-            sim_run(world, 3000);
-            sim_sessions_restart(world, (writer + 1 + i % 2) % NODES);
-            if (i % 2 == 1) {
-                assert_settles_to(world, "{'gold':17}");
-            }
-        }
-    }
-}
-
-static void test_a_reused_id_inherits_nothing_of_a_renewal(void **state) {
-    struct sim_world *world = *state;
-    const uint64_t at_ms = create(world);
-    sim_sessions_isolate(world, B, true);
-    accept_write(world, B, "[" GOLD(500) ",{'op':'expire','inSeconds':3600}]");
-    accept_write(world, B, "[{'op':'set','path':'/score','value':7},{'op':'expire','inSeconds':3600}]");
-    run_to(world, at_ms + 1000);
-    accept_write(world, A, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':1}]");
-    assert_settles_to(world, "{'gold':1}");
-    for (uint32_t i = 0; i < NODES; i++) {
-        assert_int_equal(sim_session_read(world, i, "s").expires_ms, 0);
-        assert_int_equal(gs_ledger_recorded_count(world->nodes[i].core), 1);
-    }
-}
-
-static void test_a_reuse_spares_a_session_that_followed_a_deletion(void **state) {
-    struct sim_world *world = *state;
-    const uint64_t at_ms = create(world);
-    sim_sessions_isolate(world, B, true);
-    accept_write(world, B, "[{'op':'unset','path':''}]");
-    accept_write(world, B, "[{'op':'set','path':'/score','value':7},{'op':'expire','inSeconds':3600}]");
-    run_to(world, at_ms + 1000);
-    accept_write(world, A, "[{'op':'increment','path':'/n','by':1}]");
-    assert_settles_to(world, "{'n':1,'score':7}");
 }
 
 static void test_a_write_awaits_a_renewal_that_is_on_its_way(void **state) {
@@ -713,39 +642,25 @@ static void test_a_deleted_counter_is_not_revived(void **state) {
     assert_settles_to(world, "{'gold':10,'n':1}");
 }
 
-/* The write meets the deletion of its own, the one that followed the acknowledgments, and that one after a restart. */
-static void test_a_write_may_expect_the_version_of_the_announcement(void **state) {
+/* Region B discards its rights after the deletion. The second round has a restart. */
+static void test_a_write_may_expect_the_version_of_the_deletion(void **state) {
     struct sim_world *world = *state;
-    for (int round = 0; round < 3; round++) {
+    for (int round = 0; round < 2; round++) {
         const uint64_t at_ms = create(world);
         accept_write(world, B, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':200}]");
         sim_run(world, 100);
-        const uint64_t version = sim_session_read(world, A, "s").version + 1;
-        sim_sessions_isolate(world, C, round == 0);
-        run_to(world, at_ms + (round == 2 ? 60000 : 5000));
-        if (round == 2) {
+        const uint64_t version = sim_session_read(world, A, "s").version + 2;
+        run_to(world, at_ms + 5000);
+        if (round == 1) {
             sim_sessions_restart(world, A);
             sim_run(world, 6000);
         }
-        assert_int_equal(sim_session_write_at(world, A, "s", version - 1, "[" GOLD(7) "]"), GS_EVERSIONCONFLICT);
+        assert_true(sim_session_read(world, A, "s").version > version);
+        assert_int_equal(sim_session_write_at(world, A, "s", version - 2, "[" GOLD(7) "]"), GS_EVERSIONCONFLICT);
         assert_int_equal(sim_session_write_at(world, A, "s", version, "[" GOLD(7) "]"), 0);
         assert_int_equal(sim_session_write_at(world, A, "s", version, "[" GOLD(7) "]"), GS_EVERSIONCONFLICT);
         assert_settles_to(world, "{'gold':7}");
     }
-}
-
-/* Region B acknowledges the announcement, and then stalls. */
-static void test_a_reuse_that_lacks_rights_destroys_nothing(void **state) {
-    struct sim_world *world = *state;
-    const uint64_t at_ms = create(world);
-    accept_write(world, B, "[" GOLD(200) "]");
-    sim_run(world, 100);
-    sim_sessions_isolate(world, C, true);
-    accept_write(world, C, "[{'op':'expire','inSeconds':3600}]");
-    run_to(world, at_ms + 20000);
-    world->nodes[B].paused_until_ms = world->now_ms + 4000;
-    assert_int_equal(sim_session_write(world, A, "s", "[" GOLD(7) "]"), GS_EBOUND);
-    assert_settles_to(world, "{'gold':200,'old-user':'ada'}");
 }
 
 static void begin_incarnation(struct sim_world *world, uint32_t node) {
@@ -757,50 +672,32 @@ static void begin_incarnation(struct sim_world *world, uint32_t node) {
     }
 }
 
-/* Region B has earned rights of the old counter, and region C of the new one. */
-static void test_an_heir_discards_the_rights_of_a_replaced_counter(void **state) {
+/* The owner would take the acknowledgments of the old incarnation for those of the new one. */
+static void test_a_new_incarnation_changes_no_expiring_session_unnoticed(void **state) {
+    static const char renew[] = "[{'op':'expire','inSeconds':7200}]";
     struct sim_world *world = *state;
-    const uint64_t at_ms = create(world);
-    sim_sessions_isolate(world, B, true);
-    accept_write(world, B, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':500}]");
-    run_to(world, at_ms + 1000);
-    accept_write(world, A, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':1}]");
+    accept_write(world, A, "[{'op':'set','path':'/n','value':1},{'op':'expire','inSeconds':3600}]");
     sim_run(world, 100);
-    accept_write(world, C, "[{'op':'increment','path':'/gold','by':20}]");
-    sim_sessions_isolate(world, C, true);
-    begin_incarnation(world, B);
-    begin_incarnation(world, C);
-    assert_settles_to(world, "{'gold':21}");
-}
-
-/* Region B inherits 500 of the old counter. Its walk pauses, as it does among many aggregates. */
-static void spend_before_the_walk(struct sim_world *world, uint32_t spender) {
-    const uint64_t at_ms = create(world);
-    const gs_origin ended = world->nodes[B].core->origins.self->origin;
     sim_sessions_isolate(world, B, true);
-    accept_write(world, B, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':500}]");
-    run_to(world, at_ms + 1000);
-    accept_write(world, A, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':1}]");
     begin_incarnation(world, B);
-    struct gs_core *heir = world->nodes[B].core;
-    heir->closings->takeover.resume_mono_ms = heir->mono_ms + 40000;
-    sim_sessions_isolate(world, B, false);
-    for (int ms = 0; gs_closing_find(world->nodes[spender].core, &ended) == NULL; ms++) {
-        assert_true(ms < 30000);
-        sim_run(world, 1);
-    }
-    sim_run(world, 100); /* the closing takes effect with the next batch */
-    assert_int_equal(sim_session_write(world, spender, "s", "[{'op':'increment','path':'/gold','by':-2}]"), GS_EBOUND);
-    accept_write(world, spender, "[{'op':'increment','path':'/gold','by':-1}]");
-    assert_settles_to(world, "{'gold':0}");
+    assert_int_equal(sim_session_write(world, B, "s", renew), GS_EOVERLOADED);
+    sim_set_links(world, &world->nodes[B], 1U << C, false);
+    accept_write(world, B, renew);
 }
 
-static void test_an_heir_spends_no_rights_of_a_replaced_counter(void **state) {
-    spend_before_the_walk(*state, B);
-}
-
-static void test_an_heir_transfers_no_rights_of_a_replaced_counter(void **state) {
-    spend_before_the_walk(*state, C);
+/* Region C is drained and unreachable, so the old incarnation cannot be closed. */
+static void test_a_new_incarnation_ends_the_sessions_of_the_old_one(void **state) {
+    struct sim_world *world = *state;
+    const gs_origin old = world->nodes[A].core->origins.self->origin;
+    enum gs_drain_stage stage = GS_DRAIN_NONE;
+    accept_write(world, A, "[{'op':'set','path':'/n','value':1},{'op':'expire','inSeconds':60}]");
+    assert_int_equal(sim_drain_request(world, &world->nodes[C], &(struct gs_drain_request){0}, &stage), 0);
+    sim_run(world, 1000);
+    sim_sessions_isolate(world, C, true);
+    begin_incarnation(world, A);
+    sim_run(world, 60000);
+    assert_null(gs_closing_find(world->nodes[A].core, &old));
+    assert_int_equal(count_deletions(world, B), 1);
 }
 
 /* --- seeded worlds --- */
@@ -829,37 +726,32 @@ static void draw_fault(struct sim_world *world, bool restarts) {
     }
 }
 
-/* No field of the expired session is seen from its time on. The rights of a late write show until their region has
- * spent them; a restart forgets tombstones. */
-static void judge_read(struct sim_world *world, uint32_t node, const struct model *model, bool restarts) {
+/* No field of the expired session is seen from its time on. */
+static void judge_read(struct sim_world *world, uint32_t node, const struct model *model) {
     bool expired = has_expired_at(world, node, model);
     struct sim_session session = sim_session_read(world, node, model->id);
-    if (!expired) {
-        return;
-    }
-    assert_null(strstr(session.state, "old-user"));
-    const char *exemption = restarts                                    ? "a restart forgets tombstones"
-                            : strstr(session.state, "old-gold") != NULL ? "rights are not spent yet"
-                            : strstr(session.state, "old-pool") != NULL ? "rights are not spent yet"
-                                                                        : NULL;
-    if (sim_judges(world, SIM_CHECK_EXPIRED_UNSEEN, exemption) &&
+    if (expired && sim_judges(world, SIM_CHECK_EXPIRED_UNSEEN, NULL) &&
         (strstr(session.state, "old-") != NULL || strstr(session.state, "00") != NULL)) {
         fail_msg("node %u shows %s of %s after its expiry", node, session.state, model->id);
     }
 }
 
-static void act(struct sim_world *world, struct model *model, bool restarts) {
+static bool is_unacknowledged(const struct sim_world *world, uint32_t node, int error) {
+    return error == GS_EOVERLOADED && gs_expiry_find_unaware(world->nodes[node].core) != NULL;
+}
+
+static void act(struct sim_world *world, struct model *model) {
     uint32_t node = (uint32_t)sim_below(&world->rng, world->plan.nodes);
     bool expired = has_expired_at(world, node, model);
     uint64_t kind = sim_below(&world->rng, 10);
     if (kind < 4) {
-        judge_read(world, node, model, restarts);
+        judge_read(world, node, model);
     } else if (kind == 4 && expired && model->id[1] % 2 == 0) {
         model->added += sim_session_write(world, node, model->id, "[{'op':'increment','path':'/n','by':1}]") == 0;
     } else {
         uint64_t choices = world->plan.seed % 4 < 2 ? OLD_WRITES : WITHOUT_RIGHTS;
         int error = sim_session_write(world, node, model->id, old_writes[sim_below(&world->rng, choices)]);
-        assert_true(error == GS_EGUARD || (error == 0 && !expired));
+        assert_true(error == GS_EGUARD || ((error == 0 || is_unacknowledged(world, node, error)) && !expired));
     }
 }
 
@@ -896,7 +788,7 @@ static void run_world(struct sim_world *world, struct sim_tally *sum) {
         if (sim_chance(&world->rng, 4)) {
             draw_fault(world, restarts);
         }
-        act(world, &models[sim_below(&world->rng, SESSIONS)], restarts);
+        act(world, &models[sim_below(&world->rng, SESSIONS)]);
     }
     settle(world);
     for (uint32_t i = 0; i < SESSIONS; i++) {
@@ -910,15 +802,15 @@ static void run_world(struct sim_world *world, struct sim_tally *sum) {
 static void test_seeded_worlds(void **state) {
     struct sim_tally sum = {0};
     (void)state;
+    style = ANNOUNCING;
     for (uint64_t seed = first_seed; seed < first_seed + world_count; seed++) {
-        style = seed / 4 % 2 == 0 ? DIRECT : ANNOUNCING;
         run_world(sim_sessions_open_seeded(seed, 2 + (uint32_t)(seed % 3)), &sum);
     }
     const struct sim_counts *unseen = &sum.checks[SIM_CHECK_EXPIRED_UNSEEN];
     print_message("%llu reads after an expiry were judged, in %llu of %llu worlds\n",
                   (unsigned long long)unseen->judged, (unsigned long long)unseen->covered,
                   (unsigned long long)world_count);
-    assert_true(unseen->covered >= sim_tally_required(world_count / 2, FLOOR_PERCENT)); /* half have no restarts */
+    assert_true(unseen->covered >= sim_tally_required(world_count, FLOOR_PERCENT));
     assert_int_equal(sum.checks[SIM_CHECK_EXPIRED_GONE].covered, world_count);
 }
 
@@ -966,7 +858,8 @@ static uint32_t run_postponing_world(struct sim_world *world) {
                            models[i].added, models[i].added);
         }
         const struct sim_session session = sim_session_read(world, A, models[i].id);
-        if (strcmp(session.state, expected) != 0) {
+        /* A deletion without an announcement leaves the concurrent writes. */
+        if (is_postponed[i] ? strcmp(session.state, expected) != 0 : strstr(session.state, "old-user") != NULL) {
             fail_msg("seed %llu: %s ends as \"%s\", not \"%s\"", (unsigned long long)seed, models[i].id, session.state,
                      expected);
         }
@@ -992,14 +885,6 @@ static void test_seeded_postponements(void **state) {
     }
 }
 
-/* A region whose clock is behind deletes its own late write before it applies another region's deletion. */
-static void test_no_deletion_is_stamped_before_the_expiry(void **state) {
-    struct sim_tally tally = {0};
-    (void)state;
-    style = DIRECT;
-    run_world(sim_sessions_open(7654, 3, false), &tally);
-}
-
 /* A checkpoint and a crash follow the postponement, before the validator has seen it. */
 static void test_a_checkpoint_forgets_no_postponement(void **state) {
     (void)state;
@@ -1019,49 +904,40 @@ static void test_a_checkpoint_forgets_no_postponement(void **state) {
 int main(int argc, char **argv) {
     const struct CMUnitTest tests[] = {
         IN_BOTH_STYLES(test_it_is_gone_before_the_deletion_arrives),
-        IN_BOTH_STYLES(test_a_new_session_survives_every_pending_deletion),
-        IN_BOTH_STYLES(test_the_writer_deletes_its_own_late_writes),
-        IN_BOTH_STYLES(test_a_late_write_is_never_seen),
+        WARM_AND_COLD(test_a_late_write_is_never_seen),
+        WARM_AND_COLD(test_an_id_is_not_reused_before_the_deletion),
         IN_BOTH_STYLES(test_a_write_that_did_not_know_the_time),
-        IN_BOTH_STYLES(test_a_write_ends_with_a_time_that_was_brought_forward),
+        WARM_AND_COLD(test_a_write_ends_with_a_time_that_was_brought_forward),
         IN_BOTH_STYLES(test_a_concurrent_postponement_stays),
         IN_BOTH_STYLES(test_a_postponement_with_a_late_timestamp),
-        IN_BOTH_STYLES(test_a_postponement_overwrites_no_later_write),
-        IN_BOTH_STYLES(test_a_cancellation_undoes_no_later_deletion),
-        IN_BOTH_STYLES(test_a_postponement_shortens_no_later_time),
+        UNANNOUNCED(test_a_postponement_overwrites_no_later_write),
+        UNANNOUNCED(test_a_cancellation_undoes_no_later_deletion),
+        UNANNOUNCED(test_a_postponement_shortens_no_later_time),
         UNANNOUNCED(test_an_announcement_after_the_upgrade_prevents_no_restoration),
         UNANNOUNCED(test_the_removal_of_a_leftover_time_undoes_no_restoration),
         UNANNOUNCED(test_the_removal_of_a_leftover_time_prevents_no_restoration),
-        IN_BOTH_STYLES(test_a_restoration_waits_until_all_regions_have_the_postponement),
+        UNANNOUNCED(test_a_restoration_waits_until_all_regions_have_the_postponement),
         UNANNOUNCED(test_a_session_that_is_created_before_the_restoration_stays_new),
         cmocka_unit_test_setup_teardown(test_a_postponement_from_a_long_partition, open_warm_direct, close_world),
         UNANNOUNCED(test_a_restoration_doubles_no_amount_that_was_set_again),
         UNANNOUNCED(test_a_restoration_yields_to_a_concurrent_time),
         UNANNOUNCED(test_a_restoration_yields_to_a_session_without_a_time),
-        IN_BOTH_STYLES(test_a_rollback_also_cancels_the_duplicates_of_a_deletion),
+        UNANNOUNCED(test_a_rollback_also_cancels_the_duplicates_of_a_deletion),
         UNANNOUNCED(test_a_time_that_a_deletion_removed_does_not_return),
-        IN_BOTH_STYLES(test_an_expired_postponement_spares_the_new_session),
         IN_BOTH_STYLES(test_a_restarted_region_hears_of_a_postponement_before_it_deletes),
         IN_BOTH_STYLES(test_a_new_counter_inherits_no_rights),
-        IN_BOTH_STYLES(test_spent_rights_cause_no_second_deletion),
+        WARM_AND_COLD(test_spent_rights_cause_no_second_deletion),
         IN_BOTH_STYLES(test_rights_of_an_unreachable_region_stay_hidden),
         IN_BOTH_STYLES(test_a_new_counter_waits_for_the_rights_of_a_stalled_region),
-        IN_BOTH_STYLES(test_a_new_counter_inherits_no_late_grant),
         IN_BOTH_STYLES(test_a_wrong_clock_hides_nothing_once_it_is_known),
         IN_BOTH_STYLES(test_a_clock_that_is_set_back_shows_it_again),
-        WARM_AND_COLD(test_a_restart_forgets_no_reuse),
-        WARM_AND_COLD(test_a_reused_id_inherits_nothing_of_a_renewal),
-        WARM_AND_COLD(test_a_reuse_spares_a_session_that_followed_a_deletion),
         WARM_AND_COLD(test_a_write_awaits_a_renewal_that_is_on_its_way),
         WARM_AND_COLD(test_a_fast_clock_ends_no_session_of_another_region),
         WARM_AND_COLD(test_a_fragment_of_a_deleted_session_expires),
         WARM_AND_COLD(test_a_deleted_counter_is_not_revived),
-        WARM_AND_COLD(test_a_write_may_expect_the_version_of_the_announcement),
-        WARM_AND_COLD(test_a_reuse_that_lacks_rights_destroys_nothing),
-        WARM_AND_COLD(test_an_heir_discards_the_rights_of_a_replaced_counter),
-        WARM_AND_COLD(test_an_heir_spends_no_rights_of_a_replaced_counter),
-        WARM_AND_COLD(test_an_heir_transfers_no_rights_of_a_replaced_counter),
-        cmocka_unit_test(test_no_deletion_is_stamped_before_the_expiry),
+        WARM_AND_COLD(test_a_write_may_expect_the_version_of_the_deletion),
+        WARM_AND_COLD(test_a_new_incarnation_changes_no_expiring_session_unnoticed),
+        WARM_AND_COLD(test_a_new_incarnation_ends_the_sessions_of_the_old_one),
         cmocka_unit_test(test_a_checkpoint_forgets_no_postponement),
         cmocka_unit_test(test_seeded_worlds),
         cmocka_unit_test(test_seeded_postponements),

@@ -1,13 +1,17 @@
-/* An aggregate that was renewed in time is never destroyed, and any other one is finally deleted everywhere.
+/* An aggregate that was renewed in time is never destroyed, and any other one is deleted once, with one gs.expired.
+ * That waits only for the acting members.
  *
- * This file injects the faults of each random history. lobbies.h has its clients and its checks.
+ * This file injects the faults of each random history. lobbies.h and deposits.h have its clients and its checks.
  *
  * usage: test_expiry_law [--first SEED] [--seeds COUNT] [--options LIST] [--verbose] */
 #include "node/core/check.h"
 #include "node/core/closing/suspension.h"
+#include "node/core/drain/drain.h"
 #include "node/core/forks/merge.h"
 #include "node/core/replica.h"
 #include "tests/simulation/checks.h"
+#include "tests/simulation/deposits.h"
+#include "tests/simulation/drains.h"
 #include "tests/simulation/lobbies.h"
 #include "tests/simulation/options.h"
 #include "tests/simulation/return_history.h"
@@ -30,7 +34,8 @@ enum {
     PAUSE_MS = 12000, /* within which a merge pauses, if the heir is unreachable */
     QUIET_MS = 1500,
     SKEW_MS = 3000,
-    FAR_MS = 70000, /* more than the allowed clock skew */
+    HEIR_MS = 20000, /* within which the acting members delete what has expired */
+    FAR_MS = 70000,  /* more than the allowed clock skew */
     PATIENCE_MS = 100000
 };
 
@@ -39,13 +44,11 @@ static const struct {
     const char *name;
     uint64_t seeds;
 } situations[SIM_SITUATIONS] = {[SIM_SAW_REVIVAL] = {"revivals", 25},
-                                [SIM_SAW_CONFIRMED_REVIVAL] = {"revivals of a confirmed type", 50},
+                                [SIM_SAW_REPORTED_REVIVAL] = {"revivals after a report", 50},
                                 [SIM_SAW_CANCELED_REVIVAL] = {"revivals by a cancellation", 40},
                                 [SIM_SAW_REJECTION] = {"revivals after a rejected write", 40},
                                 [SIM_SAW_SEASON] = {"revivals with an ended season", 300},
                                 [SIM_SAW_DELETION] = {"deletions", 5},
-                                [SIM_SAW_EARLY_REUSE] = {"early reuses", 30},
-                                [SIM_SAW_REPLACED_RENEWAL] = {"replaced renewals", 200},
                                 [SIM_SAW_NEW_GOLD] = {"successors with gold", 10},
                                 [SIM_SAW_FRAGMENT] = {"fragments", 150},
                                 [SIM_SAW_EVICTION] = {"requests for evicted hidden states", 50},
@@ -53,10 +56,14 @@ static const struct {
                                 [SIM_SAW_PAUSE] = {"paused merges", 100},
                                 [SIM_SAW_SUSPENSION] = {"suspensions", 25},
                                 [SIM_SAW_SNAPSHOT] = {"returns through a snapshot", 150},
+                                [SIM_SAW_DRAIN] = {"drains", 60},
+                                [SIM_SAW_JOIN] = {"joins", 60},
+                                [SIM_SAW_LOST_DISK] = {"lost disks", 100},
+                                [SIM_SAW_INHERITED] = {"outages in which all expired lobbies were deleted", 50},
+                                [SIM_SAW_LISTED] = {"listed writes to expired lobbies", 10},
+                                [SIM_SAW_LOCK_EXPIRY] = {"expiries of the lock", 4},
                                 [SIM_SAW_PUBLISHED_STATE] = {"published states", 25},
-                                [SIM_SAW_LATE_DELETION] = {"published deletions of late writes", 25},
                                 [SIM_SAW_WITHHELD] = {"withheld announcements", 25},
-                                [SIM_SAW_REINSTATED] = {"reinstated announcements", 300},
                                 [SIM_SAW_LATE_FINAL] = {"final states with late writes", 50}};
 
 static uint64_t first_seed = 1;
@@ -67,10 +74,11 @@ static uint64_t seen[SIM_SITUATIONS];
 struct run {
     struct sim_world *world;
     struct sim_lobbies *lobbies;
+    struct sim_deposits *deposits;
     struct sim_rng rng;
     struct sim_outages outages;
-    bool restarts;
-    struct gs_command *erasure; /* owned, or NULL */
+    bool restarts, has_lost_disk;
+    bool joins; /* the last region starts during the history */
 };
 
 static uint32_t below(struct run *run, uint32_t bound) {
@@ -101,6 +109,11 @@ static void set_clock(struct run *run, uint32_t index) {
     tell(run, index, limit_ms == FAR_MS ? "gets a far wrong clock" : "gets a wrong clock");
 }
 
+static void poll_all(struct run *run) {
+    sim_lobbies_poll(run->lobbies);
+    sim_deposits_poll(run->deposits);
+}
+
 static void play(struct run *run, uint32_t ms) {
     struct sim_world *world = run->world;
     for (uint32_t passed = 0; passed < ms && !world->failed; passed += STEP_MS) {
@@ -116,8 +129,9 @@ static void play(struct run *run, uint32_t ms) {
         sim_outages_continue(world, &run->outages, STEP_MS);
         sim_run(world, STEP_MS - early_ms);
         sim_lobbies_play(run->lobbies);
+        sim_deposits_play(run->deposits);
         sim_run(world, early_ms);
-        sim_lobbies_poll(run->lobbies);
+        poll_all(run);
     }
 }
 
@@ -133,6 +147,84 @@ static void run_outage(struct run *run, uint32_t victim, uint32_t other) {
     set_failure(run, other, SIM_WELL);
 }
 
+/* Half of the time, the clients pause until `heir` hides no lobby any more, although another region does not act.
+ * The rights of an earlier incarnation are discarded only after its closing, which needs every member. */
+static void await_heir(struct run *run, uint32_t heir) {
+    struct sim_world *world = run->world;
+    if (below(run, 2) == 0 || world->plan.wrong_clocks) {
+        return;
+    }
+    for (uint32_t ms = 0; world->nodes[heir].core == NULL ||
+                          sim_lobbies_count_hidden(run->lobbies, heir, !run->restarts && !run->has_lost_disk) > 0;
+         ms += STEP_MS) {
+        if (ms > HEIR_MS || world->failed) {
+            sim_fail(world, "an expiry waits for a region that does not act");
+            return;
+        }
+        sim_outages_continue(world, &run->outages, STEP_MS);
+        sim_run(world, STEP_MS);
+        poll_all(run);
+    }
+    seen[SIM_SAW_INHERITED]++;
+}
+
+static enum gs_drain_stage request_drain(struct run *run, uint32_t node, struct gs_drain_request request) {
+    enum gs_drain_stage stage = GS_DRAIN_NONE;
+    if (run->world->nodes[node].core != NULL) {
+        (void)sim_drain_request(run->world, &run->world->nodes[node], &request, &stage);
+    }
+    return stage;
+}
+
+/* The region stops before or after its drain is complete. */
+static void run_drain(struct run *run, uint32_t victim, uint32_t other) {
+    enum gs_drain_stage stage = GS_DRAIN_NONE;
+    for (uint32_t left = 1 + below(run, 20); left > 0 && stage != GS_DRAIN_DONE; left--) {
+        stage = request_drain(run, victim, (struct gs_drain_request){.has_begun = stage == GS_DRAIN_PENDING});
+        play(run, STEP_MS);
+    }
+    tell(run, victim, stage == GS_DRAIN_DONE ? "is drained" : "is not drained");
+    set_failure(run, victim, below(run, 4) == 0 ? SIM_WELL : below(run, 2) == 0 ? SIM_STOPPED : SIM_ISOLATED);
+    play(run, 1000 + below(run, 2000));
+    const struct gs_core *core = run->world->nodes[victim].core;
+    if (stage == GS_DRAIN_DONE && !run->restarts && (core == NULL || gs_drain_is_on(core))) {
+        seen[SIM_SAW_DRAIN]++;
+        await_heir(run, other);
+    }
+    set_failure(run, victim, SIM_WELL);
+    for (uint32_t left = below(run, 15); left > 0; left--) {
+        (void)request_drain(run, victim, (struct gs_drain_request){.ends = true});
+        play(run, STEP_MS);
+    }
+}
+
+/* The region often loses its links during its first exchanges. */
+static void arrive(struct run *run, uint32_t node, enum sim_return disk) {
+    tell(run, node, "starts with an empty disk");
+    sim_outage_end(run->world, &run->outages, node, disk);
+    sim_run(run->world, below(run, 20 * run->world->plan.delay_ms_max));
+    set_failure(run, node, below(run, 2) == 0 ? SIM_WELL : below(run, 2) == 0 ? SIM_MUTE : SIM_ISOLATED);
+    play(run, 500 + below(run, 2500));
+    set_failure(run, node, SIM_WELL);
+}
+
+static void run_join(struct run *run) {
+    play(run, below(run, 2500));
+    await_heir(run, 0);
+    arrive(run, run->world->plan.nodes - 1, SIM_SAME_DISK);
+    seen[SIM_SAW_JOIN]++;
+}
+
+static void run_disk_loss(struct run *run, uint32_t victim) {
+    set_failure(run, victim, SIM_KILLED);
+    poll_all(run);
+    run->has_lost_disk = true;
+    sim_lobbies_forgive(run->lobbies, victim);
+    play(run, below(run, 1500));
+    arrive(run, victim, SIM_EMPTY_DISK);
+    seen[SIM_SAW_LOST_DISK]++;
+}
+
 static bool suspend(struct run *run, uint32_t victim, uint32_t heir) {
     const struct sim_node *nodes = run->world->nodes;
     if (nodes[heir].core != NULL && !run->world->failed) {
@@ -140,15 +232,6 @@ static bool suspend(struct run *run, uint32_t victim, uint32_t heir) {
     }
     return nodes[heir].core != NULL &&
            gs_suspension_describe(nodes[heir].core, &nodes[victim].keys.public_key).stage == GS_SUSPENSION_SUSPENDED;
-}
-
-/* A truncated log cannot be rewound past an erasure, so the region's return needs a snapshot. */
-static void force_snapshot(struct run *run, uint32_t victim) {
-    static const struct sim_step step = {.kind = SIM_STEP_ERASE, .count = 1, .targets = {SIM_MIXED}};
-    if (run->erasure == NULL && run->world->nodes[victim].core != NULL) {
-        tell(run, victim, "erases an aggregate");
-        run->erasure = sim_session_submit(run->world, victim, sim_step_command(&step));
-    }
 }
 
 static void await_pause(struct run *run, uint32_t victim) {
@@ -160,7 +243,7 @@ static void await_pause(struct run *run, uint32_t victim) {
             return;
         }
         sim_run(run->world, STEP_MS);
-        sim_lobbies_poll(run->lobbies);
+        poll_all(run);
     }
 }
 
@@ -173,10 +256,12 @@ static void run_suspension(struct run *run, uint32_t victim, uint32_t heir) {
     }
     tell(run, victim, is_suspended ? "is suspended" : "is not suspended");
     seen[SIM_SAW_SUSPENSION] += is_suspended;
-    if (run->world->plan.retention_ms > 0 && below(run, 4) > 0) {
-        force_snapshot(run, victim);
-    }
+    /* Its return then needs a snapshot, if its log is truncated. */
+    run->world->nodes[victim].cannot_rewind = run->world->plan.retention_ms > 0 && below(run, 4) > 0;
     play(run, 500 + below(run, 3000));
+    if (is_suspended) {
+        await_heir(run, heir);
+    }
     const bool pauses = below(run, 4) == 0;
     if (pauses) {
         set_failure(run, heir, below(run, 2) == 0 ? SIM_KILLED : SIM_ISOLATED);
@@ -193,7 +278,7 @@ static bool is_converged(struct sim_world *world) {
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
         const struct gs_core *core = world->nodes[i].core;
         if (core == NULL || gs_core_is_catching_up(core) || gs_suspensions_open_count(core) > 0 ||
-            gs_merge_is_pending(core)) {
+            gs_merge_is_pending(core) || gs_drains_open_count(core) > 0) {
             return false;
         }
     }
@@ -203,9 +288,15 @@ static bool is_converged(struct sim_world *world) {
 /* If the time runs out, the final checks name the cause. */
 static void await_rest(struct run *run) {
     for (uint32_t ms = 0; ms < PATIENCE_MS && !run->world->failed; ms += 2 * STEP_MS) {
-        sim_lobbies_poll(run->lobbies);
-        if (sim_lobbies_are_settled(run->lobbies) && is_converged(run->world)) {
+        poll_all(run);
+        if (sim_lobbies_are_settled(run->lobbies) && sim_deposits_are_settled(run->deposits) &&
+            is_converged(run->world)) {
             return;
+        }
+        for (uint32_t i = 0; i < run->world->plan.nodes; i++) {
+            if (run->world->nodes[i].core != NULL && gs_drain_is_on(run->world->nodes[i].core)) {
+                (void)request_drain(run, i, (struct gs_drain_request){.ends = true});
+            }
         }
         sim_run(run->world, (uint64_t)2 * STEP_MS);
     }
@@ -215,13 +306,14 @@ static void finish(struct run *run) {
     struct sim_world *world = run->world;
     sim_heal(world);
     await_rest(run);
-    sim_run(world, QUIET_MS); /* late grants are spent up to a second later */
+    sim_run(world, QUIET_MS); /* a duplicate would come later */
     await_rest(run);
     if (!is_converged(world)) {
         sim_fail(world, "the regions do not converge");
         return;
     }
     sim_lobbies_check(run->lobbies);
+    seen[SIM_SAW_LOCK_EXPIRY] += sim_deposits_check(run->deposits);
     sim_check_agreement(world);
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
         sim_check_memory(world, &world->nodes[i], gs_core_check(world->nodes[i].core, GS_CHECK_ALL));
@@ -241,7 +333,9 @@ static void open_run(struct run *run, uint64_t seed) {
     plan.wrong_clocks = below(run, 4) == 0;
     plan.retention_ms = seed % 2 == 0 && below(run, 3) > 0 ? 200 : 0; /* only even seeds apply it to all types */
     run->restarts = below(run, 3) == 0;
+    run->joins = plan.nodes > 2 && below(run, 6) == 0;
     sim_options_add(&plan, SIM_OPTIONS_PASSIVE);
+    plan.options |= SIM_OPTION_AWAIT; /* an empty store would otherwise take itself for the only member */
     struct sim_world *world = run->world = calloc(1, sizeof *world);
     assert_non_null(world);
     sim_world_open(world, &plan);
@@ -249,11 +343,14 @@ static void open_run(struct run *run, uint64_t seed) {
     for (uint32_t i = 0; i < plan.nodes; i++) {
         world->nodes[i].clock_offset_ms = 0;
     }
+    if (run->joins) {
+        set_failure(run, plan.nodes - 1, SIM_KILLED);
+    }
     sim_run(world, START_MS / 2);
-    sim_sessions_set_schema(world, 0, "{'expiry':'confirmed'}");
     assert_int_equal(sim_session_write(world, 0, sim_target_id(SIM_MIXED), "[{'op':'enable','path':'/e'}]"), 0);
     sim_run(world, START_MS / 2);
     run->lobbies = sim_lobbies_open(world, is_verbose, seen);
+    run->deposits = sim_deposits_open(world);
 }
 
 static bool obeys_law(uint64_t seed) {
@@ -261,11 +358,17 @@ static bool obeys_law(uint64_t seed) {
     open_run(&run, seed);
     struct sim_world *world = run.world;
     const uint32_t nodes = world->plan.nodes;
+    if (run.joins) {
+        run_join(&run);
+    } else if (nodes > 2 && below(&run, 8) == 0) {
+        run_disk_loss(&run, below(&run, nodes));
+    }
     for (uint32_t left = below(&run, 8) == 0 ? 2 : 1; left > 0 && !world->failed; left--) {
         const uint32_t victim = below(&run, nodes);
         const uint32_t other = (victim + 1 + below(&run, nodes - 1)) % nodes;
         play(&run, below(&run, 2) * below(&run, 1500));
-        (nodes > 2 && below(&run, 2) == 0 ? run_suspension : run_outage)(&run, victim, other);
+        const uint32_t kind = below(&run, 5);
+        (kind == 0 ? run_drain : nodes > 2 && kind < 3 ? run_suspension : run_outage)(&run, victim, other);
     }
     play(&run, 500);
     finish(&run);
@@ -280,7 +383,7 @@ static bool obeys_law(uint64_t seed) {
     sim_world_close(world);
     free(world);
     sim_lobbies_free(run.lobbies);
-    gs_command_free(run.erasure);
+    sim_deposits_free(run.deposits);
     return obeys;
 }
 

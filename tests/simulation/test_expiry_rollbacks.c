@@ -1,8 +1,11 @@
 /* Rollbacks of announced expiries, and of other events of expired aggregates (node/history/rollback/rollback_expiry.h).
- */
+ * Most cases have the events of releases up to 0.8, in which the announcement is the gs.expired event. */
 #include "node/core/state/cells.h"
 #include "node/history/rollback/rollback_plan.h"
+#include "node/model/event_types.h"
+#include "tests/simulation/expiry_observers.h"
 #include "tests/simulation/homes.h"
+#include "tests/simulation/old_expiries.h"
 #include "tests/simulation/rollbacks.h"
 #include "tests/simulation/sessions.h"
 
@@ -32,6 +35,7 @@ static struct gs_head accept_write(struct sim_world *world, uint32_t node, const
 }
 
 static int open_world(void **state) {
+    sim_old_expiries_report(SIM_THING);
     *state = sim_sessions_open(7, NODES, false);
     accept_write(*state, A, "[{'op':'set','path':'/user','value':'ada'}," ADD(100) "," EXPIRE(3) "]");
     return 0;
@@ -107,11 +111,13 @@ static void test_an_announcement_is_canceled_with_its_deletions(void **state) {
     assert_settles_to(world, "{'gold':20,'n':101,'user':'ada'}", false);
 }
 
-static void test_a_hidden_aggregate_is_restored(void **state) {
+static void test_a_hidden_aggregate_is_restored_after_its_deletion(void **state) {
     struct sim_world *world = *state;
     accept_write(world, B, "[" GOLD "]");
-    assert_int_equal(cancel(world, A, announce(world, "[" ADD(1) "," EXPIRE(3600) "]")), 0);
-    assert_string_equal(sim_session_read(world, A, "s").state, "{'gold':20,'n':100,'user':'ada'}");
+    const struct gs_head announcement = announce(world, "[" ADD(1) "]");
+    assert_int_equal(cancel(world, A, announcement), GS_EOVERLOADED);
+    sim_sessions_isolate(world, C, false);
+    assert_int_equal(cancel(world, A, announcement), 0);
     assert_settles_to(world, "{'gold':20,'n':101,'user':'ada'}", false);
 }
 
@@ -119,8 +125,11 @@ static void test_two_regions_restore_it_once(void **state) {
     struct sim_world *world = *state;
     const struct gs_head announcement = announce(world, NULL);
     sim_run(world, 8000);
+    const struct gs_head duplicate = last_event(world, C);
+    assert_settles_to(world, "", false);
+    sim_sessions_isolate(world, C, true);
     assert_int_equal(cancel(world, A, announcement), 0);
-    assert_int_equal(cancel(world, C, last_event(world, C)), 0);
+    assert_int_equal(cancel(world, C, duplicate), 0);
     assert_settles_to(world, "{'n':100,'user':'ada'}", false);
 }
 
@@ -130,6 +139,7 @@ static void test_versions_before_and_after_the_announcement(void **state) {
     announce(world, NULL);
     assert_int_equal(return_to(world, 0), 1);
     assert_int_equal(version(world), 3);
+    sim_sessions_isolate(world, C, false);
     assert_int_equal(return_to(world, 2), 0);
     assert_settles_to(world, "{'n':101,'user':'ada'}", false);
     assert_int_equal(return_to(world, 3), 0);
@@ -146,10 +156,9 @@ static void test_another_rollback_leaves_it_hidden_and_whole(void **state) {
     assert_settles_to(world, "{'n':100,'user':'ada'}", true);
 }
 
-static void test_a_confirmed_type_waits_for_the_deletion(void **state) {
+static void test_a_rollback_waits_for_the_deletion(void **state) {
     struct sim_world *world = *state;
-    sim_sessions_set_schema(world, A, "{'expiry':'confirmed'}");
-    sim_run(world, 100);
+    sim_old_expiries_report(NULL);
     assert_int_equal(cancel(world, A, announce(world, NULL)), GS_EOVERLOADED);
     assert_int_equal(version(world), 2);
     assert_settles_to(world, "", false);
@@ -171,6 +180,7 @@ static void test_a_void_announcement_has_no_deletion(void **state) {
 static void test_the_expiry_of_a_successor_is_another_one(void **state) {
     struct sim_world *world = *state;
     const struct gs_head first = announce(world, NULL);
+    sim_old_expiry_delete(world, A, "s", GS_EXPIRY_REPLACED_EVENT_TYPE);
     accept_write(world, A, "[" ADD(1) "," EXPIRE(3) "]");
     const struct gs_head second = announce(world, NULL);
     assert_settles_to(world, "", false);
@@ -181,13 +191,21 @@ static void test_the_expiry_of_a_successor_is_another_one(void **state) {
     assert_settles_to(world, "", false);
 }
 
-/* Each region has the deletions in another order. */
+/* Region C deletes its late writes itself, so each region has the deletions in another order. The replacement makes the
+ * announcement true again for the worker of region C, where it was void. */
 static void test_replaced_data_returns_with_its_late_writes(void **state) {
     struct sim_world *world = *state;
+    uint64_t seen[SIM_SITUATIONS] = {0};
     announce(world, "[" ADD(10) "," EXPIRE(3600) "]");
     accept_write(world, C, "[{'op':'set','path':'/late','value':1}]");
-    struct gs_head replacement = accept_write(world, A, "[" ADD(1) "]");
-    replacement.seq--;
+    sim_old_expiry_delete(world, A, "s", GS_EXPIRY_REPLACED_EVENT_TYPE);
+    const struct gs_head replacement = last_event(world, A);
+    accept_write(world, A, "[" ADD(1) "]");
+    sim_old_expiry_delete(world, C, "s", GS_EXPIRY_DELETED_EVENT_TYPE);
+    assert_settles_to(world, "{'n':1}", false);
+    for (uint32_t node = 0; node < NODES; node++) {
+        sim_observe_expiries(world, node, gs_slice_make(SIM_THING, strlen(SIM_THING)), "s", (struct gs_slice){0}, seen);
+    }
     for (uint32_t node = 0; node < NODES; node++) {
         assert_settles_to(world, "{'n':1}", false);
         assert_int_equal(cancel(world, node, replacement), 0);
@@ -215,11 +233,11 @@ static void test_rollbacks_across_a_deletion(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         CASE(test_an_announcement_is_canceled_with_its_deletions),
-        CASE(test_a_hidden_aggregate_is_restored),
+        CASE(test_a_hidden_aggregate_is_restored_after_its_deletion),
         CASE(test_two_regions_restore_it_once),
         CASE(test_versions_before_and_after_the_announcement),
         CASE(test_another_rollback_leaves_it_hidden_and_whole),
-        CASE(test_a_confirmed_type_waits_for_the_deletion),
+        CASE(test_a_rollback_waits_for_the_deletion),
         CASE(test_a_void_announcement_has_no_deletion),
         CASE(test_the_expiry_of_a_successor_is_another_one),
         CASE(test_replaced_data_returns_with_its_late_writes),

@@ -2,7 +2,8 @@
  *
  * Each random history (return_history.h) runs twice. In the first run, the region that is cut off is suspended, and its
  * return may be interrupted. In the second run it is only cut off, and the steps that the first run has listed, or that
- * another region has repeated, are left out. States, past states, violations and conflicts must then be equal.
+ * another region has repeated, are left out. States, past states, violations and conflicts must then be equal. An
+ * expiry waits for a region that is only cut off, so test_expiry_law.c covers those that are announced meanwhile.
  *
  * usage: test_return_law [--first SEED] [--seeds COUNT] [--options LIST] [--verbose]
  *        test_return_law [--first SEED] [--crash] --step STEP...
@@ -59,7 +60,7 @@ static bool is_scripted, has_scripted_crash;
 static const char *scripted_state; /* a line that the outcome must have, or NULL */
 
 static struct {
-    uint64_t merged, listed, retried, interruptions, violations, conflicts, exempt, untrimmed, failures;
+    uint64_t merged, listed, expired, retried, interruptions, violations, conflicts, exempt, untrimmed, failures;
 } totals;
 
 struct run {
@@ -72,6 +73,8 @@ struct run {
     unsigned exempt, *exempt_after;
     struct sim_rng rng; /* for the faults that both runs have */
     struct sim_outages outages;
+    bool is_away, has_announced;       /* the victim has not returned yet; the heir has met an expiry meanwhile */
+    uint64_t version_at_cut;           /* of SIM_EXPIRING at the heir */
     uint32_t next;                     /* step */
     uint64_t expiry_ms[SIM_STEPS_MAX]; /* of each step that sets a short expiry */
     struct sim_step_event events[SIM_STEPS_MAX];
@@ -87,8 +90,18 @@ static bool varies(struct sim_rng *rng, uint32_t percent) {
     return !is_scripted && sim_chance(rng, percent);
 }
 
+static const struct gs_cell *find_expiring_at_heir(const struct run *run) {
+    const struct gs_core *core = core_of(run, SIM_HEIR);
+    return core != NULL ? gs_cell_find(core, gs_slice_make(SIM_THING, strlen(SIM_THING)),
+                                       gs_slice_make(sim_target_id(SIM_EXPIRING), 1))
+                        : NULL;
+}
+
 static void pass(struct run *run, uint64_t ms) {
     sim_run(run->world, ms);
+    const struct gs_cell *cell = run->is_away ? find_expiring_at_heir(run) : NULL;
+    run->has_announced |=
+        cell != NULL && cell->version > run->version_at_cut && (cell->announced || cell->silent_versions > 0);
 }
 
 static void await(struct run *run, bool (*holds)(struct run *), uint64_t poll_ms, const char *what) {
@@ -279,8 +292,7 @@ static void interrupt(struct run *run) {
 }
 
 static uint64_t expiring_version_at_heir(const struct run *run) {
-    const struct gs_cell *cell = gs_cell_find(core_of(run, SIM_HEIR), gs_slice_make(SIM_THING, strlen(SIM_THING)),
-                                              gs_slice_make(sim_target_id(SIM_EXPIRING), 1));
+    const struct gs_cell *cell = find_expiring_at_heir(run);
     return cell != NULL ? cell->version : 0;
 }
 
@@ -315,13 +327,16 @@ static void review(struct run *run, uint32_t cut_at) {
             is_retried |= steps[j].key == i && steps[j].is_applied;
         }
         const bool is_safe = steps[i].targets[0] >= SIM_DOCUMENT && steps[i].targets[0] <= SIM_COMPENSATED &&
-                             (steps[i].targets[0] != SIM_EXPIRING || run->world->aside == 0);
+                             (steps[i].targets[0] != SIM_EXPIRING || (run->world->aside == 0 && !run->has_announced));
         if (is_listed && is_safe) {
             sim_fail(run->world, "step %u is listed without a reason", i);
         }
         sim_outcome_check_identity(run->world, *id, covers_loss);
         steps[i].is_applied = !is_listed && !is_retried;
-        *(is_listed ? &totals.listed : is_retried ? &totals.retried : &totals.merged) += 1;
+        const bool has_expired = steps[i].targets[0] == SIM_EXPIRING && run->has_announced;
+        *(is_listed    ? (has_expired ? &totals.expired : &totals.listed)
+          : is_retried ? &totals.retried
+                       : &totals.merged) += 1;
     }
     gs_command_free(forks);
 }
@@ -401,9 +416,12 @@ static void run_episode(struct run *run, uint32_t episode) {
         await(run, has_truncated_log, STEP_MS, "the truncation");
     }
     const uint32_t cut_at = run->next;
+    run->exempt |= run->suspends ? 0 : run->exempt_after[episode] & 1U << SIM_EXPIRING;
     const uint32_t restart_at = varies(&run->rng, 15) ? STEPS_MUTE + (uint32_t)sim_below(&run->rng, 20) : STEPS_CUT;
     const uint32_t past_at = (uint32_t)sim_below(&run->rng, STEPS_CUT);
     uint64_t past_ms = 0;
+    run->is_away = run->suspends;
+    run->version_at_cut = expiring_version_at_heir(run);
     fail_victim(run, varies(&run->rng, 30) ? SIM_MUTE : SIM_ISOLATED);
     for (uint32_t i = 0; i < STEPS_CUT; i++) {
         if (i == STEPS_MUTE) {
@@ -433,6 +451,8 @@ static void run_episode(struct run *run, uint32_t episode) {
         crash_after_merged_change(run);
     }
     await(run, is_settled, STEP_MS, "the return");
+    run->is_away = false;
+    run->exempt |= run->has_announced && !is_scripted ? 1U << SIM_EXPIRING : 0;
     if (run->suspends && !run->world->failed) {
         review(run, cut_at);
         check_versions(run, cut_at, served);
@@ -556,12 +576,14 @@ static void test_a_return_equals_a_healed_partition(void **state) {
     for (uint64_t seed = first_seed; seed < first_seed + seed_count; seed++) {
         run_pair(seed, is_scripted ? 0 : OFFERED, false);
     }
-    printf("%llu pairs: %llu writes merged, %llu listed, %llu retried; %llu interruptions, %llu violations, %llu "
+    printf("%llu pairs: %llu writes merged, %llu listed, %llu expired, %llu retried; %llu interruptions, %llu "
+           "violations, %llu "
            "conflicts; %llu pairs with an exempt aggregate, %llu with merged_append_trims_nothing\n",
            (unsigned long long)seed_count, (unsigned long long)totals.merged, (unsigned long long)totals.listed,
-           (unsigned long long)totals.retried, (unsigned long long)totals.interruptions,
-           (unsigned long long)totals.violations, (unsigned long long)totals.conflicts,
-           (unsigned long long)totals.exempt, (unsigned long long)totals.untrimmed);
+           (unsigned long long)totals.expired, (unsigned long long)totals.retried,
+           (unsigned long long)totals.interruptions, (unsigned long long)totals.violations,
+           (unsigned long long)totals.conflicts, (unsigned long long)totals.exempt,
+           (unsigned long long)totals.untrimmed);
     assert_int_equal(totals.failures, 0);
     assert_true(seed_count < 50 || (totals.merged > 2 * totals.listed && totals.listed > seed_count &&
                                     totals.retried > 0 && totals.interruptions > 0 && totals.violations > 0 &&
@@ -570,16 +592,13 @@ static void test_a_return_equals_a_healed_partition(void **state) {
 
 static void test_histories_that_have_failed(void **state) {
     static const uint64_t seeds[] = {
-        1356,        /* retention removed what the repair of two concurrent compensations needed */
-        1488,        /* the copies of an interrupted merge were ordered before their originals */
-        1786,        /* a cut removed only the skipped versions of an interrupted merge */
-        2506,        /* a checkpoint in the middle of a merge hid a write to an expired aggregate from the replay */
-        4780,        /* an erasure was listed, because it followed a listed creation */
-        900074,      /* a removal missed the `once` amount that a listed rollback had reverted */
-        900858,      /* the heir deleted a merged write, because an interruption delayed the postponement after it */
-        901178,      /* a write that sets an expiry time waited for peers in one run only */
-        910603,      /* two regions wrote the same repair concurrently in one run only */
-        157943000038 /* the heir inherited a merged deletion, so that no region rolled it back */
+        1356,   /* retention removed what the repair of two concurrent compensations needed */
+        1488,   /* the copies of an interrupted merge were ordered before their originals */
+        1786,   /* a cut removed only the skipped versions of an interrupted merge */
+        4780,   /* an erasure was listed, because it followed a listed creation */
+        900074, /* a removal missed the `once` amount that a listed rollback had reverted */
+        901178, /* a write that sets an expiry time waited for peers in one run only */
+        910603  /* two regions wrote the same repair concurrently in one run only */
     };
     const uint64_t failures = totals.failures;
     (void)state;
@@ -588,15 +607,8 @@ static void test_histories_that_have_failed(void **state) {
     }
     if (first_seed == 1) {
         run_pair(807762000048, OFFERED,
-                 true);                /* the heir deletes an entry that hid one which a merge has not trimmed */
-        run_pair(92, OFFERED, false);  /* other regions validated later events while a merge was paused */
-        run_pair(138, OFFERED, false); /* a merged renewal made the successor of a reused id expire */
-        run_pair(186, OFFERED, false); /* a start from a checkpoint lost the conflict of a reused id */
-        run_pair(26, OFFERED, false); /* after a partition, a reuse that removed nothing recorded a needless conflict */
-        run_pair(7500006, OFFERED, false);      /* a merged reuse removed no visible value, and left the old data */
-        run_pair(605477000058, OFFERED, false); /* a write met an expiry time other than the latest */
-        run_pair(7000011, OFFERED, false);      /* a reuse removed only the loser of a conflict */
-        run_pair(15500010, OFFERED, false);     /* the saved tombstone of a removed reuse deleted its merged copy */
+                 true);               /* the heir deletes an entry that hid one which a merge has not trimmed */
+        run_pair(92, OFFERED, false); /* other regions validated later events while a merge was paused */
     }
     assert_int_equal(totals.failures, failures);
 }
@@ -617,37 +629,19 @@ static void expect_script(const char *const *lines, bool crashes, const char *st
     assert_int_equal(totals.failures, failures);
 }
 
-static void test_a_renewal_outlives_a_merged_expiry_that_the_heir_inherits(void **state) {
+static void test_a_renewal_outlives_a_lost_announcement(void **state) {
     static const char *const lines[] = {"8 2 3 [{'op':'set','path':'/name','value':1},{'op':'expire','inSeconds':1}]",
                                         "9 1 3 [{'op':'expire','inSeconds':3600}]", NULL};
     (void)state;
     expect_script(lines, true, "thing/3: name=1\n");
 }
 
-static void test_a_merged_write_ends_with_an_expiry_that_its_region_lacked(void **state) {
+static void test_a_lost_write_ends_with_an_expiry_that_its_region_lacked(void **state) {
     static const char *const lines[] = {
         "1 0 3 [{'op':'set','path':'/name','value':1}]", "10 2 3 [{'op':'set','path':'/score','value':7}]",
         "11 0 3 [{'op':'expire','inSeconds':3600}]", "12 0 3 [{'op':'expire','inSeconds':1}]", NULL};
     (void)state;
     expect_script(lines, false, "thing/3:\n");
-}
-
-static void test_a_merged_reuse_replaces_fields_that_another_region_has_overwritten(void **state) {
-    static const char *const lines[] = {"8 2 3 [{'op':'set','path':'/name','value':1},{'op':'expire','inSeconds':1}]",
-                                        "10 0 3 [{'op':'set','path':'/name','value':2}]",
-                                        "45 2 3 [{'op':'set','path':'/score','value':7}]", NULL};
-    (void)state;
-    expect_script(lines, false, "thing/3: score=7\n");
-}
-
-static void test_a_merged_reuse_spares_an_aggregate_that_followed_a_deletion(void **state) {
-    static const char *const lines[] = {
-        "8 2 3 [{'op':'set','path':'/name','value':1},{'op':'expire','inSeconds':1}]",
-        "10 0 3 [{'op':'unset','path':''}]",
-        "11 0 3 [{'op':'set','path':'/name','value':2},{'op':'expire','inSeconds':3600}]",
-        "45 2 3 [{'op':'set','path':'/score','value':7}]", NULL};
-    (void)state;
-    expect_script(lines, false, "thing/3: name=2 score=7\n");
 }
 
 /* The simulator's store keeps every state, so this reads what the core asks of a real one. */
@@ -677,12 +671,9 @@ static void test_retention_keeps_a_few_states_of_an_aggregate_that_changes_const
 
 int main(int argc, char **argv) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_return_equals_a_healed_partition),
-        cmocka_unit_test(test_histories_that_have_failed),
-        cmocka_unit_test(test_a_renewal_outlives_a_merged_expiry_that_the_heir_inherits),
-        cmocka_unit_test(test_a_merged_write_ends_with_an_expiry_that_its_region_lacked),
-        cmocka_unit_test(test_a_merged_reuse_replaces_fields_that_another_region_has_overwritten),
-        cmocka_unit_test(test_a_merged_reuse_spares_an_aggregate_that_followed_a_deletion),
+        cmocka_unit_test(test_a_return_equals_a_healed_partition), cmocka_unit_test(test_histories_that_have_failed),
+        cmocka_unit_test(test_a_renewal_outlives_a_lost_announcement),
+        cmocka_unit_test(test_a_lost_write_ends_with_an_expiry_that_its_region_lacked),
         cmocka_unit_test(test_retention_keeps_a_few_states_of_an_aggregate_that_changes_constantly)};
     if (!sim_options_read(&argc, argv)) {
         return 2;

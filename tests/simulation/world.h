@@ -121,6 +121,7 @@ struct sim_node {
     uint32_t index;
     struct gs_key_pair keys;
     const struct gs_trust *trust; /* the trust file that it has loaded; borrowed. NULL: the world's */
+    bool cannot_rewind;           /* its store fails to return to an earlier checkpoint (rewinds.h) */
     bool is_out;                  /* in a chain: it has not joined yet, or is retired */
     struct gs_core *core;         /* NULL while it is down */
     uint64_t epoch;               /* rises with every crash: what was under way for an earlier one is void */

@@ -1,7 +1,6 @@
 /* Aggregates that end: who deletes them, when, and what may come in between. */
 #include "tests/unit/core_fixture.h"
 
-#include "node/core/peers/forms.h"
 #include "node/core/state/expiry.h"
 #include "node/core/storage.h"
 
@@ -85,16 +84,17 @@ static void test_a_start_knows_it(void **state) {
     assert_shows(fixture, "b", "{'n':1}");
 }
 
-/* The region that set the moment goes first; we do what it has left undone. */
+/* Once the region that set the time is unreachable, this one announces the expiry, but does not delete. */
 static void test_others_wait_for_who_set_it(void **state) {
     struct core_fixture *fixture = *state;
     push(fixture, 0, "[{'op':'set','path':'/n','value':1},{'op':'expire','at':'2026-01-01T00:02:00Z'}]");
     uint64_t left_ms = UINT64_C(1767225720000) - fixture->now_ms;
     pass(fixture, left_ms);
-    pass(fixture, GS_EXPIRY_SLOT_MS - 1);
+    pass(fixture, GS_EXPIRY_PATIENCE_MS - 1);
     assert_shows(fixture, "a", "{'n':1}");
     assert_int_equal(scheduled(fixture), 1);
-    pass(fixture, (CORE_AUTHORS - 1) * GS_EXPIRY_SLOT_MS + 1);
+    core_step(fixture, (struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = 1}});
+    pass(fixture, 1);
     const struct gs_cell *cell = gs_cell_find(fixture->core, gs_slice_make("t", 1), gs_slice_make("a", 1));
     assert_true(cell->announced && cell->awaits_acks);
     assert_int_equal(scheduled(fixture), 0);
@@ -147,33 +147,28 @@ static void test_a_large_one_goes_in_parts(void **state) {
     assert_int_equal(scheduled(fixture), 0);
 }
 
-static bool records_announcements(struct core_fixture *fixture) {
-    struct gs_update update = {0};
-    fixture->core->expiries->list.length = 0;
-    assert_int_equal(gs_expiry_list_save(fixture->core, &update), 0);
-    const struct gs_slice note = gs_slice_make(update.notes[0].bytes.bytes, update.notes[0].bytes.length);
-    assert_int_equal(gs_expiry_list_recover(fixture->core, GS_NOTE_EXPIRING, note), 0);
-    gs_update_clear(&update);
-    return gs_expiry_list_has_announcements(fixture->core);
-}
-
-/* The merge may run after an upgrade, but the deletions that it meets are those of the earlier release. */
-static void test_a_return_records_whether_regions_announced(void **state) {
-    enum { LEVEL_OF_0_6 = 32, LEVEL_OF_0_7 = 33 };
+/* The note has a deletion of t/a with a timestamp, and an aggregate t/b that was only awaited. */
+static void test_the_deletions_that_an_earlier_release_noted_are_read(void **state) {
+    static const uint8_t origin[GS_ORIGIN_SIZE];
     struct core_fixture *fixture = *state;
-    gs_core_free(fixture->core);
-    fixture->config.version = "9.0";
-    fixture->config.reads = GS_FORM_NEWEST;
-    assert_int_equal(gs_core_new(&fixture->config, &fixture->core), 0);
-    assert_int_equal(core_start(fixture), 0);
-    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
-        core_link(fixture, i, NULL, 0);
-        core_declare(fixture, i, i == 0 ? LEVEL_OF_0_6 : LEVEL_OF_0_7);
+    struct gs_buffer note = {0};
+    for (uint32_t ends = 2; ends-- > 0;) {
+        core_write(fixture, ends > 0 ? "a" : "b", "[{'op':'set','path':'/n','value':1}]");
+        gs_write_bin(&note, ends > 0 ? "t/a" : "t/b", 3);
+        gs_write_uint(&note, ends);
+        for (uint32_t i = 0; i < 2 + ends; i++) {
+            gs_write_bin(&note, origin, sizeof origin);
+            gs_write_uint(&note, 7);
+        }
+        if (ends > 0) {
+            gs_write_uint(&note, 1000);
+        }
     }
-    core_write(fixture, "a", "[{'op':'set','path':'/n','value':1},{'op':'expire','inSeconds':10}]");
-    assert_false(records_announcements(fixture));
-    core_declare(fixture, 0, LEVEL_OF_0_7);
-    assert_true(records_announcements(fixture));
+    struct gs_core *core = fixture->core;
+    assert_int_equal(gs_expiry_list_recover(core, "expired-before-merge", gs_slice_make(note.bytes, note.length)), 0);
+    assert_true(gs_expiry_list_is_deleted(core, gs_cell_find(core, gs_slice_make("t", 1), gs_slice_make("a", 1))));
+    assert_false(gs_expiry_list_is_deleted(core, gs_cell_find(core, gs_slice_make("t", 1), gs_slice_make("b", 1))));
+    gs_buffer_close(&note);
 }
 
 int main(void) {
@@ -185,7 +180,8 @@ int main(void) {
                                         core_teardown),
         cmocka_unit_test_setup_teardown(test_a_moment_alone_goes, core_setup_caught_up, core_teardown),
         cmocka_unit_test_setup_teardown(test_a_large_one_goes_in_parts, core_setup_caught_up, core_teardown),
-        cmocka_unit_test_setup_teardown(test_a_return_records_whether_regions_announced, core_setup, core_teardown),
+        cmocka_unit_test_setup_teardown(test_the_deletions_that_an_earlier_release_noted_are_read, core_setup_caught_up,
+                                        core_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,7 +11,6 @@
 #include "node/core/rules/rules.h"
 #include "node/core/rules/unchecked.h"
 #include "node/core/state/expiry.h"
-#include "node/core/state/expiry_tombstones.h"
 #include "node/runtime/recovery/cut_log.h"
 #include "node/store/engine.h"
 
@@ -208,7 +207,7 @@ static void test_a_malformed_note_that_is_required_is_an_error(void **state) {
     static const char *const names[] = {GS_NOTE_IMPORT "1", GS_NOTE_FOUND "1", GS_NOTE_SUSPENDED "1",
                                         GS_NOTE_LEFT "1",   GS_NOTE_FORK "1",  GS_NOTE_DECIDED "1",
                                         GS_NOTE_DISMISSED,  GS_NOTE_REMAINS,   GS_NOTE_EXPIRING,
-                                        GS_NOTE_TOMBSTONES, GS_NOTE_ROLLBACKS};
+                                        GS_NOTE_ROLLBACKS};
     struct gs_core *core = ((struct taken_out *)*state)->fixture.core;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (gs_core_note(core, names[i], gs_slice_make("\x92\x01\x91", 3)) == 0) {

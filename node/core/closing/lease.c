@@ -128,7 +128,7 @@ int gs_peer_lease_refuse(struct gs_core *core, struct gs_problem *problem) {
     }
     return gs_problem_set(problem, GS_EDRAINING, "",
                           "this region is fenced, because %s: send requests that need a home, spend from a bounded "
-                          "counter or change a definition to another region",
+                          "counter, renew an aggregate or change a definition to another region",
                           gs_suspension_holds(core, &core->config.keys.public_key)
                               ? "the other regions have suspended it"
                               : gs_peer_lease_explain_silence(core));
@@ -169,8 +169,8 @@ void gs_peer_lease_check_response(const struct gs_core *core, struct gs_command 
     const bool is_needed = gs_peer_lease_is_needed(core, command);
     for (uint32_t i = 0; i < command->request.write.count; i++) {
         const struct gs_write_result *result = &command->result.write.items[i];
-        const bool needed_lease =
-            is_needed || result->at_home || result->spends || (result->replayed && command->request.write.call != NULL);
+        const bool needed_lease = is_needed || result->at_home || result->spends || result->renews ||
+                                  (result->replayed && command->request.write.call != NULL);
         const bool is_confirmed = gs_origin_equal(&granted->origin, &result->origin) && result->seq <= granted->seq;
         if (result->error == 0 && needed_lease && !is_confirmed &&
             gs_origin_equal(&result->origin, &core->origins.self->origin)) {

@@ -6,8 +6,8 @@
  * the request, on both its monotonic clock and its wall clock, since only the latter counts the sleep of a machine.
  *
  * A region without a lease is *fenced*, and so is one that has applied its own suspension. It acknowledges no write
- * that needs a home, spends rights or changes a definition. No write waits for a lease. Safety does not
- * depend on this module, which only limits the acknowledged writes that a suspension can lose.
+ * that needs a home, spends rights, renews an aggregate or changes a definition. No write waits for a lease. Safety
+ * does not depend on this module, which only limits the acknowledged writes that a suspension can lose.
  *
  * An isolated region (isolation.h) is fenced too. While its lease lasts, no other region has its homes, so it still
  * acknowledges the writes that it has accepted, replays them, and serves reads of the newest state. */

@@ -56,7 +56,7 @@ bool gs_suspension_is_obeyed(const struct gs_core *core) {
                               it->wait.commit > core->closings->held_commit;
         for (uint32_t i = 0; is_later && i < it->request.write.count; i++) {
             const struct gs_write_result *result = &it->result.write.items[i];
-            if (result->error == 0 && !result->replayed && (result->at_home || result->spends)) {
+            if (result->error == 0 && !result->replayed && (result->at_home || result->spends || result->renews)) {
                 return false;
             }
         }

@@ -10,7 +10,7 @@
  * An origin walks after it has closed another one, and again if a region gives rights to an origin from which it
  * inherits. A start repeats the walk unless the note GS_NOTE_TAKEOVER, [origin, seq], covers all closings of the node's
  * origin. A lost note costs a walk. An outdated one leaves rights where they are until a write needs them. */
-#include "node/core/closing/takeover.h"
+#include "node/core/closing/closing.h"
 
 #include "node/base/time_slice.h"
 #include "node/core/closing/private.h"
@@ -21,7 +21,6 @@
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
-#include "node/core/state/expiry_tombstones.h"
 #include "node/core/timers/timers.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/spend.h"
@@ -47,8 +46,6 @@ enum {
 
 struct taking {
     struct gs_core *core;
-    const struct gs_cell *cell;
-    bool discards; /* it spends rights of the aggregate's predecessor */
     struct gs_arena arena;
     struct gs_op *ops;
     uint32_t count;
@@ -77,27 +74,21 @@ static int look_at_counter(void *context, const struct gs_rights *rights) {
         if (taking->ops == NULL) {
             taking->ops = gs_arena_alloc(&taking->arena, GS_OPS_PER_EVENT_MAX * sizeof *taking->ops);
         }
-        if (taking->ops == NULL || taking->count + 2 > GS_OPS_PER_EVENT_MAX) {
+        if (taking->ops == NULL || taking->count + 1 > GS_OPS_PER_EVENT_MAX) {
             taking->core->closings->takeover.is_due = true; /* the rest another time */
             return taking->ops == NULL ? GS_ENOMEM : 0;
         }
         const struct gs_op takeover = {.kind = GS_OP_TAKEOVER, .target = holder->origin, .has_target = true};
-        const int64_t late =
-            rights->is_unset ? 0 : gs_tombstone_late_rights(taking->core, taking->cell, &rights->path, holder);
         error = add_op(taking, &rights->path, takeover, holder->rights);
-        if (error == 0 && late > 0) {
-            taking->discards = true;
-            error = add_op(taking, &rights->path, (struct gs_op){.kind = GS_OP_INCREMENT}, -late);
-        }
     }
     return error;
 }
 
 static int take_from(struct gs_core *core, const struct gs_cell *cell) {
-    struct taking taking = {.core = core, .cell = cell};
+    struct taking taking = {.core = core};
     int error = gs_aggregate_visit_rights(cell->aggregate, look_at_counter, &taking);
     if (error == 0 && taking.count > 0) {
-        const char *type = taking.discards ? GS_SPENT_EVENT_TYPE : "gs.rights.takeover";
+        const char *type = "gs.rights.takeover";
         struct gs_write_change change = {.aggregate_type = gs_cell_type(cell),
                                          .aggregate_id = gs_cell_id(cell),
                                          .kind = GS_WRITE_OPS,
@@ -111,23 +102,6 @@ static int take_from(struct gs_core *core, const struct gs_cell *cell) {
     return error;
 }
 
-int gs_takeover_discard_late(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
-    const struct gs_takeover *takeover = &core->closings->takeover;
-    const bool is_ahead =
-        takeover->is_due || takeover->is_walking || takeover->reviewed_count != core->closings->closed_count;
-    struct taking trial = {.core = core, .cell = is_ahead ? gs_cell_find(core, type, id) : NULL};
-    if (trial.cell == NULL || !trial.cell->has_tombstone || trial.cell->aggregate == NULL) {
-        return 0;
-    }
-    int error = gs_aggregate_visit_rights(trial.cell->aggregate, look_at_counter, &trial);
-    gs_arena_close(&trial.arena);
-    if (error != 0 || !trial.discards) {
-        return error;
-    }
-    error = gs_closing_are_own_stored(core) ? take_from(core, trial.cell) : 0;
-    return error == 0 ? GS_EBUSY : error == GS_EINVAL ? 0 : error; /* an action may have read the discarded amount */
-}
-
 static int is_dropped(void *context, const struct gs_rights *rights) {
     (void)context;
     return rights->is_unset ? 1 : 0;
@@ -135,7 +109,7 @@ static int is_dropped(void *context, const struct gs_rights *rights) {
 
 /* True if the cell is left for the second pass. */
 static bool is_deferred(const struct gs_takeover *takeover, const struct gs_cell *cell) {
-    if (takeover->is_slow || takeover->cost_ms < QUICK_COST_MS || cell->has_tombstone) {
+    if (takeover->is_slow || takeover->cost_ms < QUICK_COST_MS) {
         return false;
     }
     return cell->aggregate != NULL ? gs_aggregate_visit_rights(cell->aggregate, is_dropped, NULL) == 0

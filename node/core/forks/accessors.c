@@ -1,16 +1,21 @@
 /* The functions through which other folders read and change the state of forks/. They only look up and record, so every
  * layer from 2 upward can call them. The headers of the modules declare them. */
 #include "node/base/assertion.h"
+#include "node/core/closing/closing.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/lost_writes.h"
 #include "node/core/forks/merge.h"
 #include "node/core/forks/private.h"
 #include "node/core/log/base.h"
+#include "node/core/log/keeping.h"
 #include "node/core/origins/merged.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
+#include "node/core/state/expiry.h"
 #include "node/model/actor.h"
+#include "node/model/event_types.h"
+#include "node/model/render/event_changes.h"
 
 #include <string.h>
 
@@ -51,6 +56,12 @@ void gs_lost_write_notice(struct gs_core *core, const struct gs_cell *cell, cons
         core->import->merge.batches.length == 0) {
         mark->arrived++;
     }
+    /* Only a deletion that follows the closing can lack the lost events. The checkpoint has the earlier records' ones.
+     */
+    if (mark != NULL && gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE) && !gs_event_announces_expiry(event) &&
+        gs_closing_find(core, &mark->writer) != NULL && core->log.position >= gs_keep_restored_position(core)) {
+        gs_expiry_list_add_deleted(core, cell);
+    }
     if ((core->import->note_count > 0 || core->stats.held > 0) &&
         gs_slice_is(gs_cell_type(cell), GS_ERASED_SUBJECT_TYPE)) {
         core->import->must_strip = true;
@@ -70,7 +81,7 @@ bool gs_merge_is_pending(const struct gs_core *core) {
 }
 
 bool gs_merge_blocks(const struct gs_core *core) {
-    return core->import->merge.is_pending && !core->import->merge.is_paused && !core->import->merge.is_deleting;
+    return core->import->merge.is_pending && !core->import->merge.is_paused;
 }
 
 bool gs_import_is_writing(const struct gs_core *core) {

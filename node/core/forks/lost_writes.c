@@ -7,7 +7,7 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/erasure.h"
-#include "node/core/state/expiry_races.h"
+#include "node/core/state/expiry.h"
 #include "node/core/timers/timers.h"
 #include "node/model/actor.h"
 #include "node/model/ban.h"
@@ -62,13 +62,14 @@ int gs_lost_write_add(struct gs_core *core, const struct gs_event *event) {
         const struct gs_event_change *on = &event->changes[i];
         struct gs_lost_mark *mark = gs_lost_write_find_mark(core, on);
         if (mark == NULL && (mark = gs_arena_alloc(&core->import->arena, sizeof *mark)) != NULL) {
-            *mark = (struct gs_lost_mark){0};
+            *mark = (struct gs_lost_mark){.writer = on->delta.origin};
             mark->entry.key = gs_cell_key(on->aggregate_type, on->aggregate_id, mark->key);
             mark = gs_table_insert(&core->import->marks, &mark->entry) == 0 ? mark : NULL;
         }
         if (mark == NULL) {
             return GS_ENOMEM;
         }
+        mark->is_renewed |= gs_expiry_renews(&on->delta);
         if (is_rollback(event) && event->clock > mark->rolled_back) {
             mark->rolled_back = event->clock;
         }

@@ -9,7 +9,7 @@ struct gs_core;
 
 /* False for a node's bookkeeping, such as fired timers, expiries and recorded responses, which is never listed. */
 bool gs_lost_write_is_requested(const struct gs_event *event);
-/* True for a requested event, and for the deletion of an expired aggregate, on which later writes build. */
+/* True for a requested event, and for an event of an expiry, which an earlier release may have merged. */
 bool gs_lost_write_is_candidate(const struct gs_event *event);
 /* Call it for all lost events before the functions below. Returns 0 or GS_ENOMEM. */
 int gs_lost_write_add(struct gs_core *core, const struct gs_event *event);

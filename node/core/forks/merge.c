@@ -18,7 +18,6 @@
 #include "node/core/receive/apply.h"
 #include "node/core/replica.h"
 #include "node/core/state/expiry.h"
-#include "node/core/state/expiry_races.h"
 #include "node/core/write/writers.h"
 
 enum {
@@ -144,19 +143,12 @@ static int apply_some(struct gs_core *core) {
     return error == GS_EGAP ? 0 : error;
 }
 
-/* The merge stays pending until the deletions are stored, so that a start after a crash writes them again. */
 static int finish(struct gs_core *core) {
     GS_ASSERT(core->import->merge.batches.length == 0 && !has_unstored_events(core));
-    core->import->merge.is_deleting = true;
-    int error = gs_tombstones_step(core);
-    core->import->merge.is_deleting = false;
-    if (error != 0 || has_unstored_events(core) || gs_expiry_has_late_writes(core)) {
-        return error;
-    }
     discard_plan(core);
     core->import->merge = (struct gs_merge){0};
     gs_ack_schedule(core, 0);
-    error = gs_expiry_list_review(core);
+    const int error = gs_expiry_list_review(core);
     return error != 0 ? error : gs_import_settle_merged(core);
 }
 

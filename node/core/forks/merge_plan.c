@@ -12,14 +12,13 @@
 #include "node/core/show/erased_subjects.h"
 #include "node/core/state/erasure.h"
 #include "node/core/state/expiry.h"
-#include "node/core/state/expiry_acks.h"
-#include "node/core/state/expiry_races.h"
 #include "node/core/state/foreign.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/timers/timers.h"
 #include "node/model/actor.h"
+#include "node/model/event_types.h"
 #include "node/model/internal_types.h"
-#include "node/model/op_properties.h"
+#include "node/model/render/event_changes.h"
 
 #include <globalstate/rebase.h>
 
@@ -374,44 +373,36 @@ static bool has_data(const struct gs_cell *cell) {
     return cell != NULL && (cell->listed || cell->expiry != 0);
 }
 
-/* A snapshot's states do not show whether other regions have deleted an aggregate on expiry, or have postponed that.
- * Regions that wait for acknowledgments delete only to reuse an id, and the snapshot lists those aggregates. */
+/* The owner of an announced expiry may delete the aggregate before it learns of this return. A snapshot's states do not
+ * show whether other regions have deleted an aggregate on expiry, or have postponed that. */
 static bool may_have_expired(const struct gs_core *core, const struct source *source,
                              const struct gs_event_change *on) {
     const struct gs_cell *cell = gs_cell_find(core, on->aggregate_type, on->aggregate_id);
     const struct gs_origin_state *writer = gs_registry_find(core, &source->head.origin);
-    if (cell == NULL || cell->updated <= (writer != NULL ? writer->clock_last : 0) ||
+    const struct gs_lost_mark *mark = gs_lost_write_find_mark(core, on);
+    if (cell == NULL || on->delta.erases) {
+        return false;
+    }
+    if (cell->announced || gs_expiry_list_is_deleted(core, cell) ||
+        (cell->expired && cell->aggregate == NULL && !mark->is_merged)) {
+        return true;
+    }
+    if (cell->updated <= (writer != NULL ? writer->clock_last : 0) ||
         gs_vector_covers(&core->import->merge.plan->past, gs_base_heads(core))) {
         return false;
     }
     const uint64_t known_ms = gs_expiry_list_find(core, cell, false);
-    if (known_ms != UINT64_MAX && has_data(cell) && gs_expiry_list_has_announcements(core)) {
-        return gs_expiry_list_is_replaced(core, cell);
-    }
-    return known_ms == 0 || (known_ms != UINT64_MAX && known_ms != gs_expiry_upcoming_ms(core, cell));
+    return known_ms == UINT64_MAX ? mark->is_renewed : known_ms == 0 || known_ms != gs_expiry_upcoming_ms(core, cell);
 }
 
-/* A merged write to an aggregate whose id was reused is deleted again, but its rights would stay in the successor. */
-static bool funds_successor(const struct gs_core *core, const struct gs_event_change *on) {
-    const struct gs_cell *cell = gs_cell_find(core, on->aggregate_type, on->aggregate_id);
-    const struct gs_vector *past = &core->import->merge.plan->past;
-    bool funds = false;
-    for (uint32_t i = 0; i < on->delta.count; i++) {
-        funds = funds || gs_op_has(on->delta.changes[i].kind, GS_OPS_CHANGES_SHARE | GS_OPS_FILLS_POOL);
-    }
-    return funds && cell != NULL && !gs_lost_write_find_mark(core, on)->is_replaced &&
-           (gs_expiry_is_replaced_since(core, cell, past) ||
-            (gs_expiry_list_is_replaced(core, cell) && !gs_vector_covers(past, gs_base_heads(core))));
-}
-
-static bool reuses_id(const struct gs_event *event) {
-    return gs_slice_is(event->event_type, GS_EXPIRY_REPLACED_EVENT_TYPE);
+static bool is_expiry(const struct gs_event *event) {
+    return gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE);
 }
 
 /* `item` is NULL for bookkeeping. Returns a fate. */
 static int decide(const struct gs_core *core, const struct source *source, const struct gs_event *event,
                   const struct gs_import_item *item, bool is_written) {
-    if (!gs_lost_write_is_candidate(event) || gs_lost_write_find_obstacle(core, event) != NULL) {
+    if (!gs_lost_write_is_candidate(event) || is_expiry(event) || gs_lost_write_find_obstacle(core, event) != NULL) {
         return GS_FATE_OMITTED;
     }
     const int repeated = item == NULL ? 0 : item->done || source->copy.seq > 0 ? 1 : item->key_use;
@@ -420,8 +411,7 @@ static int decide(const struct gs_core *core, const struct source *source, const
     for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
         const struct gs_lost_mark *mark = gs_lost_write_find_mark(core, on);
         can_move = can_move && (!mark->is_blocked || on->delta.erases) &&
-                   gs_rebase_can_move(mark->rebase, &on->delta) && !may_have_expired(core, source, on) &&
-                   !funds_successor(core, on);
+                   gs_rebase_can_move(mark->rebase, &on->delta) && !may_have_expired(core, source, on);
         is_ours = is_ours || !gs_change_is_foreign(core, on);
     }
     return repeated == GS_EIO    ? GS_FATE_OMITTED /* its key has stayed unreadable, so an operator decides */
@@ -430,8 +420,8 @@ static int decide(const struct gs_core *core, const struct source *source, const
                                  : GS_FATE_OMITTED;
 }
 
-/* Later writes would leave a fragment of an aggregate whose creation is omitted. After an omitted reuse of its id, they
- * would change the old aggregate instead of its successor. */
+/* Later writes would leave a fragment of an aggregate whose creation is omitted. After an omitted expiry, which
+ * the heir repeats, they would change the old aggregate instead of its successor. */
 static int omit(const struct gs_core *core, const struct gs_event *event) {
     int error = 0;
     for (const struct gs_event_change *on = event->changes; error == 0 && on < event->changes + event->change_count;
@@ -439,10 +429,10 @@ static int omit(const struct gs_core *core, const struct gs_event *event) {
         struct gs_lost_mark *mark = gs_lost_write_find_mark(core, on);
         const struct gs_cell *cell = gs_cell_find(core, on->aggregate_type, on->aggregate_id);
         for (uint32_t i = 0; mark != NULL && !mark->is_merged && i < on->delta.count; i++) {
-            mark->is_blocked |= on->delta.changes[i].kind == GS_OP_SET && !has_data(cell);
+            mark->is_blocked |= on->delta.changes[i].kind == GS_OP_SET && !has_data(cell) && !is_expiry(event);
         }
         if (mark != NULL) {
-            mark->is_blocked |= reuses_id(event);
+            mark->is_blocked |= is_expiry(event) && !gs_event_announces_expiry(event);
             mark->omitted++;
             error = gs_rebase_omit(mark->rebase, &on->delta);
         }
@@ -471,7 +461,6 @@ static int move(const struct gs_core *core, const struct gs_event *event, const 
                                            .seal = on->delta.erases ? GS_SEAL_NONE : on->seal,
                                            .delta = {.origin = *origin, .seq = moved->seq, .clock = moved->clock}};
         mark->is_merged = true;
-        mark->is_replaced |= reuses_id(event);
         error = gs_rebase_move(mark->rebase, &on->delta, arena, &change->delta);
         moved->change_count += !gs_change_is_foreign(core, on);
     }
@@ -516,9 +505,6 @@ static int plan_event(struct gs_core *core, struct walk *walk, const struct sour
                 : fate == GS_FATE_MERGED && gs_lost_write_is_candidate(event)
                     ? move(core, event, origin, &walk->arena, &copy)
                     : omit(core, event);
-    for (uint32_t i = 0; error == 0 && !is_written && i < copy.change_count; i++) {
-        error = gs_expiry_recall_merged(core, &plan->past, &copy.changes[i]);
-    }
     if (error == 0 && is_written) {
         plan->clock = copy.clock;
         const bool is_undone = item != NULL && (fate == GS_FATE_OMITTED || item->key_use == KEY_REJECTED);
@@ -557,7 +543,7 @@ static struct gs_lost_mark *next_mark(const struct gs_import *import, const stru
 static int prepare(struct gs_core *core) {
     struct gs_merge_plan *plan = core->import->merge.plan;
     for (struct gs_lost_mark *mark = NULL; (mark = next_mark(core->import, mark)) != NULL;) {
-        mark->is_blocked = mark->is_merged = mark->is_replaced = false;
+        mark->is_blocked = mark->is_merged = false;
         mark->omitted = 0;
         if ((mark->rebase = gs_rebase_new(&plan->arena)) == NULL) {
             return GS_ENOMEM;

@@ -33,13 +33,14 @@ struct gs_decisions {
 /* What is known about an aggregate that lost events change (lost_writes.h). */
 struct gs_lost_mark {
     struct gs_table_entry entry; /* key: "type/id" */
+    gs_origin writer;            /* of its first lost event */
     gs_hlc rolled_back;          /* the time of the last lost rollback */
     uint64_t arrived;            /* at least this many events have changed the aggregate since the cut */
     struct gs_rebase *rebase;    /* owned by the plan of the merge, like the members below */
     uint64_t omitted;            /* the number of its events that are not merged */
+    bool is_renewed;             /* a lost event has set or canceled its expiry time */
     bool is_merged;              /* an event on it has been merged */
-    bool is_replaced;            /* one of those events has reused its id */
-    bool is_blocked;             /* its creation is omitted, so no later event is merged */
+    bool is_blocked;             /* its creation or expiry is omitted, so no later event is merged */
     uint8_t key[GS_CELL_KEY_MAX];
 };
 
@@ -48,7 +49,6 @@ struct gs_merge {
     bool is_pending;
     bool is_paused;             /* no attempt is under way */
     bool is_acknowledged;       /* no other region decides retries any more, or the plan writes nothing */
-    bool is_deleting;           /* the merge itself is deleting the writes to expired aggregates */
     bool only_lists;            /* a batch could not be made */
     struct gs_merge_plan *plan; /* owned; NULL until the attempt has begun to write */
     gs_origin origin;           /* of the plan */

@@ -46,10 +46,6 @@ void gs_clocks_end_dry_run(struct gs_core *core, gs_hlc hlc) {
     core->clocks->hlc = hlc;
 }
 
-void gs_clocks_advance_to(struct gs_core *core, uint64_t ms) {
-    core->clocks->hlc = gs_hlc_observe(core->clocks->hlc, gs_hlc_from_ms(ms));
-}
-
 void gs_clocks_note_own_event(struct gs_core *core, gs_hlc hlc) {
     GS_ASSERT(hlc >= core->clocks->hlc);
     core->clocks->hlc = hlc;

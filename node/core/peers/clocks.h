@@ -103,8 +103,6 @@ uint64_t gs_clocks_wait_deadline(const struct gs_core *core);
 void gs_clocks_restore(struct gs_core *core, gs_hlc hlc);
 /* Resets the hybrid logical clock to `hlc`, its value before a dry run. */
 void gs_clocks_end_dry_run(struct gs_core *core, gs_hlc hlc);
-/* Makes later timestamps follow the time `ms`, which must be within max_skew of the current time. */
-void gs_clocks_advance_to(struct gs_core *core, uint64_t ms);
 /* Advances the hybrid logical clock to the timestamp of this node's newest event. */
 void gs_clocks_note_own_event(struct gs_core *core, gs_hlc hlc);
 /* Returns the timestamp for this node's next event. */

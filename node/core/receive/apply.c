@@ -8,7 +8,7 @@
 #include "node/core/receive/private.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
-#include "node/core/state/expiry_races.h"
+#include "node/core/state/expiry.h"
 #include "node/core/state/foreign.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"

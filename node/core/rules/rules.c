@@ -139,21 +139,18 @@ static int read_personal(struct gs_slice value, struct gs_rules *rules, struct g
                : gs_problem_set(problem, GS_EINVAL, "/personal", "must be true or false");
 }
 
+/* The member has no effect. Only a stored schema can say "prompt". */
 static int read_expiry(struct gs_slice value, struct gs_rules *rules, struct gs_problem *problem) {
-    rules->confirms_expiry = is_text(value, "confirmed");
-    return rules->confirms_expiry || is_text(value, "prompt")
+    (void)rules;
+    return is_text(value, "confirmed") || is_text(value, "prompt")
                ? 0
-               : gs_problem_set(problem, GS_EINVAL, "/expiry", "must be \"prompt\" or \"confirmed\"");
+               : gs_problem_set(problem, GS_EINVAL, "/expiry", "must be \"confirmed\"");
 }
 
 /* Rejects the settings of a volatile type that need events in the log. */
 static int check_volatile(const struct gs_rules *rules, struct gs_problem *problem) {
     if (rules->volatile_ttl_ms > 0 && rules->at_home) {
         return gs_problem_set(problem, GS_EINVAL, "/writes", "a volatile type cannot have homes");
-    }
-    if (rules->volatile_ttl_ms > 0 && rules->confirms_expiry) {
-        return gs_problem_set(problem, GS_EINVAL, "/expiry",
-                              "a volatile type has no events that could confirm an expiry");
     }
     if (rules->volatile_ttl_ms == 0 || (!rules->counts_gains && !rules->compensates)) {
         return 0;

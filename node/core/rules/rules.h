@@ -39,7 +39,6 @@ struct gs_rules {
     bool home_follows_player; /* only the requests of an aggregate's player move its home (node/core/home/loans.h) */
     /* the values in the type's events are stored so that an erasure can remove them (write/personal.h) */
     bool personal;
-    bool confirms_expiry;     /* gs.expired names the deletion, and no write reuses an id before it (state/expiry.h) */
     uint32_t public_s;        /* reads need no token, and may be cached for this many seconds; 0: not public */
     struct gs_access access;  /* what players may do */
     struct gs_slice check;    /* the text of a function in Lua, or empty */

@@ -15,6 +15,7 @@
 #include "node/core/jobs/jobs.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
+#include "node/core/peers/acting.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/joining.h"
@@ -28,6 +29,7 @@
 #include "node/core/show/trouble_text.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/left_behind.h"
+#include "node/core/state/expiry.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -194,7 +196,7 @@ static void add_fence(struct list *list) {
     } else if (trouble != NULL) {
         const bool is_suspended = gs_suspension_holds(core, &core->config.keys.public_key);
         DETAIL(trouble,
-               "this region is fenced, because %s: it rejects definitions and writes that need a home or "
+               "this region is fenced, because %s: it rejects definitions, renewals and writes that need a home or "
                "rights, and its timers wait; reads and other writes continue",
                is_suspended ? "it is suspended" : gs_peer_lease_explain_silence(core));
         REMEDY(trouble, is_suspended ? "wait: the fence ends when this region has returned"
@@ -537,6 +539,27 @@ static void add_overdue_timers(struct list *list) {
     }
 }
 
+static void add_awaited_expiry(struct list *list, const struct gs_trust_entry *peer) {
+    const struct gs_core *core = list->core;
+    const uint32_t count = gs_expiry_waiting_count(core);
+    const bool waits = count > 0 && gs_acting_counts(core, peer) && !gs_relay_reaches(core, &peer->key);
+    struct gs_trouble *trouble = waits ? add(list, "expiry_waits", peer->region) : NULL;
+    if (trouble == NULL) {
+        return;
+    }
+    trouble->patience_ms = UNCONFIRMED_MS;
+    DETAIL(trouble,
+           "expired aggregates wait for %s, so gs.expired is delayed and their ids cannot be reused: currently %u",
+           peer->region, (unsigned)count);
+    if (gs_acting_count_others(core) > 1) {
+        REMEDY(trouble, "start or reconnect %s, or stop it and run globalstate suspend %s --stopped", peer->region,
+               peer->region);
+    } else {
+        REMEDY(trouble, "start or reconnect %s; if it is permanently lost, run globalstate retire %s --stopped",
+               peer->region, peer->region);
+    }
+}
+
 static bool has_ended(const struct gs_core *core, const struct gs_origin_state *origin) {
     const struct gs_trust_entry *entry = gs_trust_find_key(core->config.trust, &origin->key);
     return entry == NULL || !gs_stable_counts(core, entry) || !gs_registry_is_present(core, origin);
@@ -734,6 +757,7 @@ uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_tro
             memcmp(&entry->key, &core->config.keys.public_key, sizeof entry->key) != 0) {
             add_peer(&list, entry);
             add_failed(&list, entry);
+            add_awaited_expiry(&list, entry);
             add_version(&list, entry);
             add_rejected(&list, entry);
             add_differs(&list, entry);

@@ -111,7 +111,6 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_ev
     if (gs_rights_move(delta)) {
         gs_quarantine_note_rights_change(core);
     }
-    cell->was_deleted |= gs_delta_changes_expiry(delta) && !gs_expiry_renews(delta);
     cell->moves += gs_rights_only_move(delta);
     gs_waits_notice(core, delta);
     gs_turns_notice(core, cell, delta);

@@ -91,22 +91,17 @@ struct gs_cell {
      * Both are recorded when the state is evicted (gs_keep_marks). While the state is in memory, `leaves_rights` may be
      * a false positive. */
     bool has_rights : 1, leaves_rights : 1;
-    bool is_passing : 1;       /* the state has not been written since it was loaded */
-    bool asked : 1;            /* a load of the state was requested */
-    bool asked_by_index : 1;   /* only an index build needs the requested load of the state */
-    bool has_redo_list : 1;    /* the stored state lacks deltas, which its load applies (cold/redo.h) */
-    bool unreadable : 1;       /* the stored state is missing or damaged; work continues without it where possible */
-    bool is_restored : 1;      /* the cell was allocated at startup, in the arena core->cells.restored */
-    bool has_fingerprint : 1;  /* the aggregate is hashed in parts, and is listed in gs_digest.fingerprinted */
-    bool expired : 1;          /* the aggregate has expired, and is hidden from readers and writers (expiry.h) */
-    bool announced : 1;        /* an announcement of its expiry is in effect; false until a restored state is loaded */
-    bool awaits_acks : 1;      /* its deletion waits for the acknowledgments of other regions (expiry_acks.h) */
-    bool expiry_came_late : 1; /* the expiry time had already passed when this region received it */
-    /* A write arrived after the aggregate had expired, from a region that did not know the expiry time. */
-    bool has_unaware_write : 1;
-    bool was_deleted : 1;   /* a change has deleted the aggregate or its expiry time; unknown if `is_restored` */
-    bool has_tombstone : 1; /* a tombstone records that the aggregate was deleted on expiry (expiry_races.h) */
-    bool erased : 1;        /* the aggregate is erased (erasure.h); also valid while its state is evicted */
+    bool is_passing : 1;      /* the state has not been written since it was loaded */
+    bool asked : 1;           /* a load of the state was requested */
+    bool asked_by_index : 1;  /* only an index build needs the requested load of the state */
+    bool has_redo_list : 1;   /* the stored state lacks deltas, which its load applies (cold/redo.h) */
+    bool unreadable : 1;      /* the stored state is missing or damaged; work continues without it where possible */
+    bool is_restored : 1;     /* the cell was allocated at startup, in the arena core->cells.restored */
+    bool has_fingerprint : 1; /* the aggregate is hashed in parts, and is listed in gs_digest.fingerprinted */
+    bool expired : 1;         /* the aggregate has expired, and is hidden from readers and writers (expiry.h) */
+    bool announced : 1;       /* an announcement of its expiry is in effect; false until a restored state is loaded */
+    bool awaits_acks : 1;     /* its deletion waits for the acknowledgments of other regions (expiry_acks.h) */
+    bool erased : 1;          /* the aggregate is erased (erasure.h); also valid while its state is evicted */
     /* The aggregate has a bounded counter, or its schema declares one. The permission to draw its grants may therefore
      * have to move to the region that last spent from it (home/follow.h). */
     bool may_have_grants : 1;

@@ -2,19 +2,17 @@
 
 #include "node/base/assertion.h"
 #include "node/base/time_slice.h"
-#include "node/core/closing/closing.h"
 #include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/merge.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
-#include "node/core/peers/joining.h"
+#include "node/core/peers/acting.h"
 #include "node/core/peers/members.h"
+#include "node/core/peers/relay.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
-#include "node/core/state/expiry_races.h"
-#include "node/core/state/expiry_tombstones.h"
 #include "node/core/state/private.h"
 #include "node/core/timers/dropped.h"
 #include "node/core/timers/timers.h"
@@ -22,6 +20,7 @@
 #include "node/core/write/prepare.h"
 #include "node/core/write/write.h"
 #include "node/core/write/writers.h"
+#include "node/model/event_types.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/fields.h>
@@ -38,12 +37,12 @@ enum {
     START_MS = 5000,     /* the wait after a start for postponements that other regions wrote meanwhile */
     REJECTED_MS = 60000, /* the retry delay if the state unexpectedly rejects the deletion */
     TIMERS_MS = 100,     /* the first retry delay while an earlier timer has not run */
-    BACKLOG_MS = 60000,  /* the longest time for which an announcement is left to a region that is behind */
+    BACKLOG_MS = 60000,  /* the longest pause between checks whether the owner is still reachable */
     ACKS_MS = 100,       /* the interval at which waiting aggregates are compared with the acknowledgments */
 };
 
 bool gs_expiry_needs_acks(const struct gs_core *core, struct gs_slice type) {
-    return gs_joining_has_others(core) && gs_home_step_of(core, type) != GS_HOME_OWNED;
+    return gs_home_step_of(core, type) != GS_HOME_OWNED && gs_acting_count_others(core) > 0;
 }
 
 void gs_expiry_start(struct gs_core *core) {
@@ -73,13 +72,12 @@ bool gs_expiry_awaits_peers(const struct gs_core *core) {
 }
 
 /* Deletes in parts an aggregate that is too large for one event. The timers and fields go first, so the expiry time
- * remains until the end. Returns 0 or a failure of the core. */
+ * remains until the end, and only the last event reports the expiry. Returns 0 or a failure of the core. */
 static int delete_parts(struct gs_core *core, const struct gs_cell *cell, const struct gs_write *whole) {
     struct gs_arena arena = {0};
     struct gs_buffer names = {0};
     struct gs_reader reader;
-    struct gs_aggregate *base = whole->changes[0].base;
-    gs_aggregate_names(base != NULL ? base : cell->aggregate, &(struct gs_path){0}, &names);
+    gs_aggregate_names(cell->aggregate, &(struct gs_path){0}, &names);
     gs_reader_init(&reader, names.bytes, names.length);
     reader.nodes_left = UINT32_MAX;
     uint32_t count = names.failed == 0 ? gs_read_array(&reader, UINT32_MAX) : 0;
@@ -98,9 +96,9 @@ static int delete_parts(struct gs_core *core, const struct gs_cell *cell, const 
                                            .aggregate_id = gs_cell_id(cell),
                                            .kind = GS_WRITE_BACK,
                                            .ops = ops,
-                                           .op_count = count + 1,
-                                           .base = base};
+                                           .op_count = count + 1};
     struct gs_write parts = *whole;
+    parts.event_type = gs_slice_make(GS_EXPIRY_DELETED_EVENT_TYPE, strlen(GS_EXPIRY_DELETED_EVENT_TYPE));
     parts.changes = &fields;
     error = error != 0 ? error : gs_write_parts(core, &parts, true);
     gs_buffer_close(&names);
@@ -111,8 +109,7 @@ static int delete_parts(struct gs_core *core, const struct gs_cell *cell, const 
 /* The event that reports an expiry also lists the timers that it drops. Only the home has to account for them. */
 static int write_event(struct gs_core *core, struct gs_cell *cell, const char *type, struct gs_write_change change) {
     struct gs_buffer data = {0};
-    const bool has_timers = change.base == NULL && (cell->may_have_timers || cell->announced) &&
-                            strcmp(type, GS_EXPIRED_EVENT_TYPE) == 0 &&
+    const bool has_timers = (cell->may_have_timers || cell->announced) && strcmp(type, GS_EXPIRED_EVENT_TYPE) == 0 &&
                             gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell));
     const uint32_t timers = has_timers ? gs_timers_write_expired(cell->aggregate, &data) : 0;
     change.aggregate_type = gs_cell_type(cell);
@@ -135,40 +132,19 @@ int gs_expiry_announce(struct gs_core *core, struct gs_cell *cell) {
     struct gs_buffer value = {0};
     const bool has_expiry = gs_aggregate_expiry(cell->aggregate, &expiry);
     GS_ASSERT(has_expiry && cell->expired);
-    const bool reports = !gs_expiry_is_confirmed(core, gs_cell_type(cell));
-    const struct gs_op op = gs_expiry_announcement(expiry.at_ms, reports, &value);
+    const struct gs_op op = gs_expiry_announcement(expiry.at_ms, false, &value);
     const struct gs_write_change change = {.kind = GS_WRITE_BACK, .ops = &op, .op_count = 1};
-    const char *type = reports ? GS_EXPIRED_EVENT_TYPE : GS_EXPIRY_ANNOUNCED_EVENT_TYPE;
-    const int error = value.failed != 0 ? GS_ENOMEM : write_event(core, cell, type, change);
+    const int error = write_event(core, cell, GS_EXPIRY_ANNOUNCED_EVENT_TYPE, change);
     gs_buffer_close(&value);
     return error;
 }
 
-static int delete_all(struct gs_core *core, struct gs_cell *cell, const char *type, bool is_early) {
-    struct gs_expiry expiry;
-    const bool has_expiry = gs_aggregate_last_expire(cell->aggregate, &expiry);
-    int error = write_event(core, cell, type, (struct gs_write_change){.kind = GS_WRITE_DELETE});
-    if (error == 0 && has_expiry) {
-        const struct gs_delta deletion = {
-            .origin = core->origins.self->origin, .seq = cell->warm->last_own_seq, .clock = cell->updated};
-        error = gs_tombstone_add(core, cell, &expiry, &deletion, is_early);
-    }
-    return error != 0 ? error : gs_expiry_hide_rights(core, cell);
-}
-
-int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, bool is_early) {
+/* Up to release 0.8, the announcement itself could report the expiry. */
+int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell) {
     struct gs_expiry expiry;
     const bool is_reported = gs_expiry_find(cell, &expiry) && expiry.is_reported;
     const char *type = is_reported ? GS_EXPIRY_DELETED_EVENT_TYPE : GS_EXPIRED_EVENT_TYPE;
-    return delete_all(core, cell, is_early ? GS_EXPIRY_REPLACED_EVENT_TYPE : type, is_early);
-}
-
-int gs_expiry_delete_late(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *late, bool is_silent) {
-    const char *type = is_silent ? GS_EXPIRY_DELETED_EVENT_TYPE : GS_EXPIRED_EVENT_TYPE;
-    if (late == NULL) {
-        return delete_all(core, cell, type, false);
-    }
-    const int error = write_event(core, cell, type, (struct gs_write_change){.kind = GS_WRITE_DELETE, .base = late});
+    const int error = write_event(core, cell, type, (struct gs_write_change){.kind = GS_WRITE_DELETE});
     return error != 0 ? error : gs_expiry_hide_rights(core, cell);
 }
 
@@ -199,7 +175,7 @@ int gs_expiry_declare_merge(struct gs_core *core) {
     return error == GS_EBUSY ? 0 : error;
 }
 
-/* An aggregate without a home expires during any outage, so it waits for timers only for a limited time. */
+/* An aggregate without a home is hidden during any outage, so it waits for timers only for a limited time. */
 static bool awaits_timers(const struct gs_core *core, const struct gs_cell *cell, bool has_home, uint64_t late_ms) {
     return gs_timers_delay_expiry(core, cell,
                                   has_home || late_ms < GS_TIMER_OVERDUE_MS ||
@@ -216,7 +192,13 @@ static int ask_for_due(struct gs_core *core) {
     return error;
 }
 
-/* Takes a hidden aggregate to its next stage if it is this region's turn, or schedules it again. Returns 0, GS_EBUSY,
+/* Live queries show an expiry from its announcement on, so that does not wait for an unreachable owner. */
+static bool is_left_to_owner(const struct gs_core *core, const struct gs_expiry *expiry, uint64_t late_ms) {
+    const struct gs_origin_state *owner = gs_expiry_find_owner(core, &expiry->set.origin);
+    return late_ms < GS_EXPIRY_PATIENCE_MS || (owner != NULL && gs_relay_reaches(core, &owner->key));
+}
+
+/* Takes a hidden aggregate to its next stage if that is this region's task, or schedules it again. Returns 0, GS_EBUSY,
  * or a failure of the core. */
 static int advance_one(struct gs_core *core, struct gs_cell *cell) {
     struct gs_expiry expiry;
@@ -236,25 +218,22 @@ static int advance_one(struct gs_core *core, struct gs_cell *cell) {
     if (!gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell))) { /* only the home deletes it */
         return gs_expiry_put(core, cell, gs_removal_time_ms(core) + ELSEWHERE_MS);
     }
-    bool alone = gs_home_step_of(core, gs_cell_type(cell)) == GS_HOME_OWNED; /* no other region deletes it */
-    uint64_t slot_ms = expiry.at_ms + (alone ? 0 : gs_expiry_patience_ms(core, &expiry));
-    if (!expiry.is_announced && slot_ms > gs_removal_time_ms(core)) {
-        return gs_expiry_put(core, cell, slot_ms);
-    }
-    uint64_t late_ms = gs_removal_time_ms(core) - expiry.at_ms;
+    const bool is_owner = gs_expiry_is_owner(core, cell, &expiry);
     const bool is_new = !expiry.is_left && !expiry.is_announced;
-    if (is_new && !alone && late_ms < BACKLOG_MS && gs_expiry_setter_is_busy(core, &expiry)) {
-        return gs_expiry_put(core, cell, gs_removal_time_ms(core) + late_ms + 1);
+    const uint64_t now_ms = gs_removal_time_ms(core);
+    const uint64_t late_ms = now_ms - expiry.at_ms;
+    if (is_new && !is_owner && is_left_to_owner(core, &expiry, late_ms)) {
+        const uint64_t pause_ms = late_ms < GS_EXPIRY_PATIENCE_MS ? GS_EXPIRY_PATIENCE_MS - late_ms : late_ms;
+        return gs_expiry_put(core, cell, now_ms + (pause_ms < BACKLOG_MS ? pause_ms : BACKLOG_MS));
     }
-    if (is_new && awaits_timers(core, cell, alone, late_ms)) {
-        return gs_expiry_put(core, cell,
-                             gs_removal_time_ms(core) + (late_ms < ELSEWHERE_MS ? TIMERS_MS : ELSEWHERE_MS));
+    if (is_new && awaits_timers(core, cell, gs_home_step_of(core, gs_cell_type(cell)) == GS_HOME_OWNED, late_ms)) {
+        return gs_expiry_put(core, cell, now_ms + (late_ms < ELSEWHERE_MS ? TIMERS_MS : ELSEWHERE_MS));
     }
     const bool needs_acks = expiry.is_announced || gs_expiry_needs_acks(core, gs_cell_type(cell));
-    if (needs_acks && !is_new && !gs_expiry_is_acknowledged(core, cell)) {
+    if (needs_acks && !is_new && !(is_owner && gs_expiry_is_acknowledged(core, cell))) {
         return gs_expiry_await_acks(core, cell, &expiry);
     }
-    const int error = needs_acks && is_new ? gs_expiry_announce(core, cell) : gs_expiry_delete(core, cell, false);
+    const int error = needs_acks && is_new ? gs_expiry_announce(core, cell) : gs_expiry_delete(core, cell);
     if (error != 0 && error != GS_EINVAL) {
         return error;
     }
@@ -262,10 +241,22 @@ static int advance_one(struct gs_core *core, struct gs_cell *cell) {
                                                    : 0;
 }
 
+/* An announced expiry needs no pause after a start, because it waits for acknowledgments. */
+static bool is_due(const struct gs_core *core) {
+    const struct gs_expiries *expiries = core->expiries;
+    const struct gs_due *first = expiries->overdue.count > 0 ? expiries->overdue.items : NULL;
+    return first != NULL && first->ms <= gs_removal_time_ms(core) &&
+           (first->cell->announced || core->mono_ms >= expiries->not_before_mono_ms);
+}
+
+static void pause_for(struct gs_core *core, uint64_t ms) {
+    uint64_t *until_mono_ms = &core->expiries->not_before_mono_ms;
+    *until_mono_ms = *until_mono_ms > core->mono_ms + ms ? *until_mono_ms : core->mono_ms + ms;
+}
+
 int gs_expiry_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
     struct gs_expiries *expiries = core->expiries;
-    const struct gs_expiry_heap *overdue = &expiries->overdue;
     expiries->started_mono_ms = core->mode.waiting_for_peers ? core->mono_ms : expiries->started_mono_ms;
     if (expiries->acks.waiting.count > 0 && core->mono_ms >= expiries->acks.refresh_mono_ms) {
         expiries->acks.refresh_mono_ms = core->mono_ms + ACKS_MS;
@@ -273,23 +264,20 @@ int gs_expiry_tick(struct gs_core *core, struct gs_update *update) {
             return GS_ENOMEM;
         }
     }
-    if (overdue->count == 0 || overdue->items[0].ms > gs_removal_time_ms(core) ||
-        core->mono_ms < expiries->not_before_mono_ms) {
+    if (!is_due(core)) {
         return 0;
     }
-    if (!gs_writer_may(core, GS_WRITER_EXPIRY_SWEEP)) {
-        expiries->not_before_mono_ms = core->mono_ms + (core->mode.waiting_for_peers ? START_MS : BUSY_MS);
+    if (!gs_writer_may(core, GS_WRITER_EXPIRY)) {
+        pause_for(core, core->mode.waiting_for_peers ? START_MS : BUSY_MS);
         return 0;
     }
     int error = ask_for_due(core);
     struct gs_time_slice slice = {.clock_us = core->config.busy_us};
-    for (int i = 0; error == 0 && i < PER_TICK && overdue->count > 0 &&
-                    overdue->items[0].ms <= gs_removal_time_ms(core) && gs_time_slice_continues(&slice);
-         i++) {
-        error = advance_one(core, overdue->items[0].cell);
+    for (int i = 0; error == 0 && i < PER_TICK && is_due(core) && gs_time_slice_continues(&slice); i++) {
+        error = advance_one(core, expiries->overdue.items[0].cell);
     }
     if (error == GS_EBUSY) {
-        expiries->not_before_mono_ms = core->mono_ms + RETRY_MS;
+        pause_for(core, RETRY_MS);
         return 0;
     }
     return error;
@@ -333,13 +321,13 @@ uint64_t gs_expiry_deadline(const struct gs_core *core) {
 }
 
 void gs_expiry_close(struct gs_core *core) {
-    gs_tombstones_close(core);
     free(core->expiries->upcoming.items);
     free(core->expiries->overdue.items);
     free(core->expiries->acks.waiting.items);
     gs_vector_close(&core->expiries->acks.running);
     gs_vector_close(&core->expiries->acks.next);
     gs_vector_close(&core->expiries->acks.stable);
+    gs_vector_close(&core->expiries->acks.foreign);
     gs_buffer_close(&core->expiries->list);
     *core->expiries = (struct gs_expiries){0};
 }

@@ -1,13 +1,15 @@
 #include "node/core/state/expiry_acks.h"
 
 #include "node/base/assertion.h"
+#include "node/core/closing/closing.h"
+#include "node/core/drain/drain.h"
 #include "node/core/forks/merge.h"
+#include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
-#include "node/core/peers/joining.h"
+#include "node/core/peers/acting.h"
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
-#include "node/core/rules/rules.h"
 #include "node/core/state/private.h"
 
 #include <globalstate/expiry.h>
@@ -15,70 +17,51 @@
 
 #include <string.h>
 
-enum {
-    SLOTS_MAX = 8,       /* the limit of staggered time slots in which regions take their turns */
-    SLOTS_PER_SKEW = 16, /* slots per allowed clock skew, so that the last region is still in time */
-};
-
-/* The stable vector ignores a key without events too, even if it is not pending. */
-static bool is_awaited(const struct gs_core *core, const struct gs_trust_entry *trusted) {
-    return gs_stable_counts(core, trusted) && gs_joining_has_written(core, &trusted->key);
+static bool acts(const struct gs_core *core, const struct gs_trust_entry *trusted) {
+    const bool is_own = memcmp(&trusted->key, &core->config.keys.public_key, sizeof trusted->key) == 0;
+    return is_own ? !gs_drain_is_on(core) : gs_acting_counts(core, trusted);
 }
 
-bool gs_expiry_is_confirmed(const struct gs_core *core, struct gs_slice type) {
-    const struct gs_rules *rules = gs_rules_find(core, type);
-    return rules != NULL && rules->confirms_expiry;
-}
-
-/* Returns how far the clock of a linked member is behind this node's, up to the allowed skew. */
-static uint64_t clock_lag_ms(const struct gs_core *core, const gs_public_key *key) {
-    const struct gs_peer_state *peer = gs_members_link(core, key);
-    int64_t lag_ms = peer != NULL && peer->clock.count > 0 ? (int64_t)core->config.max_skew_ms : 0;
-    for (uint32_t i = 0; lag_ms > 0 && i < peer->clock.count && i < GS_CLOCK_SAMPLES; i++) {
-        const int64_t sample_ms = (int64_t)(core->now_ms - core->mono_ms) - peer->clock.ms[i];
-        lag_ms = sample_ms < lag_ms ? sample_ms : lag_ms;
+/* A closing may wait for members that do not act. Until then, the later incarnation of the actor's key stands in for
+ * the heir, or, if that key has ended, the acting member with the least key. */
+const struct gs_origin_state *gs_expiry_find_owner(const struct gs_core *core, const gs_origin *setter) {
+    const struct gs_origin_state *actor = gs_drain_actor(core, gs_registry_find(core, setter));
+    const struct gs_trust_entry *least = NULL;
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        if (!acts(core, trusted)) {
+            continue;
+        }
+        if (actor != NULL && memcmp(&actor->key, &trusted->key, sizeof actor->key) == 0) {
+            return gs_acting_origin(core, &trusted->key);
+        }
+        least = least == NULL || memcmp(&trusted->key, &least->key, sizeof least->key) < 0 ? trusted : least;
     }
-    return lag_ms > GS_CLOCK_STEP_MS ? (uint64_t)lag_ms : 0;
+    return least != NULL ? gs_acting_origin(core, &least->key) : NULL;
 }
 
-/* The region that set the time does not wait, and the others follow in the order of their keys. They count from the
- * setter's clock, because an early announcement would make it reject its next heartbeat. */
-uint64_t gs_expiry_patience_ms(const struct gs_core *core, const struct gs_expiry *expiry) {
-    const struct gs_origin_state *setter = gs_registry_find(core, &expiry->set.origin);
-    const gs_public_key *own = &core->config.keys.public_key;
-    if (setter != NULL && memcmp(&setter->key, own, sizeof *own) == 0) {
-        return 0;
+static bool owns(const struct gs_core *core, const gs_origin *setter) {
+    return core->origins.self != NULL && gs_expiry_find_owner(core, setter) == core->origins.self;
+}
+
+bool gs_expiry_is_owner(const struct gs_core *core, const struct gs_cell *cell, const struct gs_expiry *expiry) {
+    return gs_home_step_of(core, gs_cell_type(cell)) == GS_HOME_OWNED || gs_acting_count_others(core) == 0 ||
+           owns(core, &expiry->set.origin);
+}
+
+const char *gs_expiry_find_unaware(const struct gs_core *core) {
+    const char *unaware = NULL;
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        if (!gs_acting_counts(core, trusted)) {
+            continue;
+        }
+        if (gs_vector_seq(&gs_acting_origin(core, &trusted->key)->witnessed, &core->origins.self->origin) > 0) {
+            return NULL;
+        }
+        unaware = trusted->region;
     }
-    uint64_t slots = 1;
-    for (uint32_t i = 0; i < core->config.trust->count && slots < SLOTS_MAX; i++) {
-        const struct gs_trust_entry *entry = &core->config.trust->entries[i];
-        bool waits = entry->revoked || (setter != NULL && memcmp(&setter->key, &entry->key, sizeof *own) == 0);
-        slots += !waits && memcmp(&entry->key, own, sizeof *own) < 0 ? 1 : 0;
-    }
-    const uint64_t slot_ms = core->config.max_skew_ms / SLOTS_PER_SKEW;
-    const uint64_t turn_ms = slots * (slot_ms < GS_EXPIRY_SLOT_MS ? slot_ms : GS_EXPIRY_SLOT_MS);
-    return turn_ms + (setter != NULL && !expiry->is_announced ? clock_lag_ms(core, &setter->key) : 0);
-}
-
-/* Returns NULL for this region, and for an unknown one. */
-static uint64_t *find_announced(const struct gs_core *core, const gs_origin *origin) {
-    const struct gs_origin_state *writer = gs_registry_find(core, origin);
-    const struct gs_trust_entry *trusted = writer != NULL ? gs_trust_find_key(core->config.trust, &writer->key) : NULL;
-    return trusted != NULL && gs_stable_counts(core, trusted)
-               ? &core->expiries->acks.announced_mono_ms[(trusted - core->config.trust->entries) % GS_CORE_PEERS_MAX]
-               : NULL;
-}
-
-void gs_expiry_note_announcement(struct gs_core *core, const gs_origin *by) {
-    uint64_t *mono_ms = find_announced(core, by);
-    if (mono_ms != NULL) {
-        *mono_ms = core->mono_ms;
-    }
-}
-
-bool gs_expiry_setter_is_busy(const struct gs_core *core, const struct gs_expiry *expiry) {
-    const uint64_t *mono_ms = find_announced(core, &expiry->set.origin);
-    return mono_ms != NULL && *mono_ms != 0 && core->mono_ms < *mono_ms + GS_EXPIRY_SLOT_MS;
+    return unaware;
 }
 
 bool gs_expiry_member_is_merging(const struct gs_core *core, const gs_public_key *key) {
@@ -98,13 +81,57 @@ bool gs_expiry_any_member_is_merging(const struct gs_core *core) {
     return is_merging;
 }
 
+/* Lists the events that an acting member has acknowledged. None count until it has also acknowledged this origin and
+ * the latest closing, because it may have a deletion by the previous owner. */
+static int list_acknowledged(const struct gs_core *core, const gs_public_key *key, struct gs_vector *ret_vector) {
+    const struct gs_closed *closed = gs_closing_closed_count(core) > 0 ? gs_closing_latest(core) : NULL;
+    const int error = gs_stable_shown(core, gs_acting_origin(core, key), ret_vector);
+    if (gs_expiry_member_is_merging(core, key) || gs_vector_seq(ret_vector, &core->origins.self->origin) == 0 ||
+        (closed != NULL && gs_vector_seq(ret_vector, &closed->by) < closed->seq)) {
+        ret_vector->count = 0;
+    }
+    return error;
+}
+
+/* Other regions may have other events under the numbers of a forked origin. */
+static int list_stable(const struct gs_core *core, struct gs_vector *stable) {
+    int error = gs_vector_copy(stable, &core->log.stored);
+    stable->count = gs_merge_is_pending(core) ? 0 : stable->count;
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        if (core->origins.list[i]->forked) {
+            gs_vector_remove(stable, &core->origins.list[i]->origin);
+        }
+    }
+    for (uint32_t i = 0; error == 0 && i < core->config.trust->count; i++) {
+        struct gs_vector acknowledged = {0};
+        if (gs_acting_counts(core, &core->config.trust->entries[i])) {
+            error = list_acknowledged(core, &core->config.trust->entries[i].key, &acknowledged);
+            gs_vector_meet(stable, &acknowledged);
+        }
+        gs_vector_close(&acknowledged);
+    }
+    return error;
+}
+
+/* Moves the aggregates of other owners into the last round, which keeps the order of the heap. */
+static void review_owners(struct gs_core *core) {
+    struct gs_expiry_acks *acks = &core->expiries->acks;
+    bool has_changed = acks->have_homes_changed;
+    for (uint32_t i = 0; i < acks->foreign.count && !has_changed; i++) {
+        has_changed = owns(core, &acks->foreign.heads[i].origin);
+    }
+    for (uint32_t i = 0; has_changed && i < acks->waiting.count; i++) {
+        acks->waiting.items[i].ms =
+            acks->waiting.items[i].ms == UINT64_MAX ? acks->ended + 2 : acks->waiting.items[i].ms;
+    }
+    acks->foreign.count = has_changed ? 0 : acks->foreign.count;
+    acks->have_homes_changed = false;
+}
+
 int gs_expiry_acks_refresh(struct gs_core *core) {
     struct gs_expiry_acks *acks = &core->expiries->acks;
-    const bool is_merging = gs_expiry_any_member_is_merging(core);
-    const int error = is_merging ? 0 : gs_stable_vector(core, &acks->stable);
-    if (is_merging || error != 0) {
-        acks->stable.count = 0;
-    }
+    const int error = list_stable(core, &acks->stable);
+    review_owners(core);
     for (int i = 0; i < 2 && acks->waiting.count > 0 && gs_vector_lacking(&acks->stable, &acks->running) == 0; i++) {
         gs_vector_close(&acks->running);
         acks->running = acks->next;
@@ -114,16 +141,22 @@ int gs_expiry_acks_refresh(struct gs_core *core) {
     return error;
 }
 
-int gs_expiry_acks_add(struct gs_core *core, const struct gs_cell *cell) {
+int gs_expiry_acks_add(struct gs_core *core, const struct gs_cell *cell, const struct gs_expiry *expiry,
+                       uint64_t *ret_round) {
     GS_ASSERT(cell->aggregate != NULL);
     const struct gs_context *context = gs_aggregate_context(cell->aggregate);
-    struct gs_vector *next = &core->expiries->acks.next;
+    struct gs_expiry_acks *acks = &core->expiries->acks;
+    if (!core->mode.recovering && !gs_expiry_is_owner(core, cell, expiry)) {
+        *ret_round = UINT64_MAX;
+        return gs_vector_set(&acks->foreign, &(struct gs_head){.origin = expiry->set.origin, .seq = 1});
+    }
     int error = 0;
     for (uint32_t i = 0; i < context->count && error == 0; i++) {
         const gs_origin *origin = &context->entries[i].origin;
         const struct gs_head head = {.origin = *origin, .seq = gs_context_seq(context, origin)};
-        error = gs_vector_seq(next, origin) < head.seq ? gs_vector_set(next, &head) : 0;
+        error = gs_vector_seq(&acks->next, origin) < head.seq ? gs_vector_set(&acks->next, &head) : 0;
     }
+    *ret_round = acks->ended + 2;
     return error;
 }
 
@@ -132,23 +165,18 @@ bool gs_expiry_is_acknowledged(const struct gs_core *core, const struct gs_cell 
     return gs_stable_includes(&core->expiries->acks.stable, gs_aggregate_context(cell->aggregate));
 }
 
-static bool is_acknowledged_by(const struct gs_core *core, const struct gs_cell *cell, const gs_public_key *key) {
+const char *gs_expiry_find_awaited(const struct gs_core *core, const struct gs_cell *cell, bool is_reachable) {
     GS_ASSERT(cell->aggregate != NULL);
-    struct gs_vector known = {0};
-    const bool is = gs_stable_known(core, key, &known) == 0 &&
-                    gs_stable_includes(&known, gs_aggregate_context(cell->aggregate)) &&
-                    !gs_expiry_member_is_merging(core, key);
-    gs_vector_close(&known);
-    return is;
-}
-
-const char *gs_expiry_find_awaited(const struct gs_core *core, const struct gs_cell *cell, bool only_reachable) {
-    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+    const char *awaited = NULL;
+    for (uint32_t i = 0; i < core->config.trust->count && awaited == NULL; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (is_awaited(core, trusted) && (!only_reachable || gs_relay_reaches(core, &trusted->key)) &&
-            !is_acknowledged_by(core, cell, &trusted->key)) {
-            return trusted->region;
+        struct gs_vector acknowledged = {0};
+        if (gs_acting_counts(core, trusted) && gs_relay_reaches(core, &trusted->key) == is_reachable &&
+            (list_acknowledged(core, &trusted->key, &acknowledged) != 0 ||
+             !gs_stable_includes(&acknowledged, gs_aggregate_context(cell->aggregate)))) {
+            awaited = trusted->region;
         }
+        gs_vector_close(&acknowledged);
     }
-    return NULL;
+    return awaited;
 }

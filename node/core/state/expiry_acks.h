@@ -1,11 +1,19 @@
-/* Decides when a region may announce an expiry, and when no renewal can arrive any more (expiry.h).
+/* Decides which region ends an expired aggregate, and when no renewal can arrive any more (expiry.h).
  *
- * A member acknowledges an event with any batch that depends on it, and that batch follows every renewal that the
- * member had accepted. The exception is a region that writes while its merge is paused (forks/merge.h). It sets
- * /merging of its gs.member aggregate first, and no aggregate is deleted meanwhile.
+ * The *owner* is the aggregate's home, or else the origin that set the time, or the one that acts for it. Only the
+ * owner deletes, after every acting member (peers/acting.h) has acknowledged all events of the aggregate. All of them
+ * then agree on the time that wins, and so on the owner.
+ *
+ * A member acknowledges an event with any batch of its latest origin that depends on it. That batch follows every
+ * renewal that the member had accepted. The exception is a region that writes while its merge is paused
+ * (forks/merge.h). It sets /merging of its gs.member aggregate first, and no aggregate is deleted meanwhile.
+ *
+ * An owner may not know of a new origin, so such an origin changes an expiring aggregate only after an acting member
+ * has acknowledged it. That member has either passed on the announcement by then, or shows the new origin to the owner
+ * with its own acknowledgment. A merge begins with the same exchange.
  *
  * Hidden aggregates wait in *rounds*. A round has one version vector for all of its aggregates, so the wait needs
- * neither their states nor any work for each of them. */
+ * neither their states nor any work for each of them. Those of other owners wait until an owner may have changed. */
 #ifndef GS_NODE_CORE_STATE_EXPIRY_ACKS_H
 #define GS_NODE_CORE_STATE_EXPIRY_ACKS_H
 
@@ -16,24 +24,23 @@
 
 #define GS_MERGING_FIELD "merging"
 
+struct gs_origin_state;
+
 struct gs_expiry_acks {
-    struct gs_expiry_heap waiting;  /* by round, and then by this region's delay after the round has ended */
+    struct gs_expiry_heap waiting;  /* by round; UINT64_MAX for the aggregates of other owners */
     uint64_t ended;                 /* the number of rounds that have ended */
     struct gs_vector running, next; /* owned; the events that the next two rounds wait for */
     struct gs_vector stable;        /* owned; the acknowledged events, as of gs_expiry_acks_refresh */
+    struct gs_vector foreign;       /* owned; the origins that set the times of those other owners' aggregates */
     uint64_t refresh_mono_ms;       /* when the rounds are next advanced */
-    uint64_t announced_mono_ms[GS_CORE_PEERS_MAX]; /* when each trusted key last announced an expiry, or 0 */
-    bool must_retract;                             /* this region's /merging may be set */
+    bool have_homes_changed;        /* a type may have got homes since the last refresh */
+    bool must_retract;              /* this region's /merging may be set */
 };
 
-/* True if the type's schema has "expiry":"confirmed". */
-bool gs_expiry_is_confirmed(const struct gs_core *core, struct gs_slice type);
-/* Returns how long this region leaves an announcement or a deletion to others. */
-uint64_t gs_expiry_patience_ms(const struct gs_core *core, const struct gs_expiry *expiry);
-/* Records that an announcement of another region has arrived. */
-void gs_expiry_note_announcement(struct gs_core *core, const gs_origin *by);
-/* True if the region that set the time is announcing other expiries, and so is merely behind. */
-bool gs_expiry_setter_is_busy(const struct gs_core *core, const struct gs_expiry *expiry);
+/* Returns the owner of the aggregates without homes whose time `setter` has set, or NULL if no member acts. */
+const struct gs_origin_state *gs_expiry_find_owner(const struct gs_core *core, const gs_origin *setter);
+/* Returns NULL if this origin may change aggregates with an expiry time, and otherwise a region that it waits for. */
+const char *gs_expiry_find_unaware(const struct gs_core *core);
 bool gs_expiry_member_is_merging(const struct gs_core *core, const gs_public_key *key);
 /* True if this region or another one may still merge events that precede its acknowledgments. */
 bool gs_expiry_any_member_is_merging(const struct gs_core *core);
@@ -42,11 +49,14 @@ bool gs_expiry_any_member_is_merging(const struct gs_core *core);
 int gs_expiry_acks_refresh(struct gs_core *core);
 
 /* For the remaining functions, the aggregate must be in memory. */
-/* Adds the aggregate's events to the round `ended + 2`. Returns 0 or GS_ENOMEM. */
-int gs_expiry_acks_add(struct gs_core *core, const struct gs_cell *cell);
-/* True if every member had acknowledged all events of the aggregate at the last refresh. */
+/* True if this region owns the expiry of an aggregate that has no home elsewhere. */
+bool gs_expiry_is_owner(const struct gs_core *core, const struct gs_cell *cell, const struct gs_expiry *expiry);
+/* Chooses the key of the aggregate in `waiting`, and adds its events to that round. Returns 0 or GS_ENOMEM. */
+int gs_expiry_acks_add(struct gs_core *core, const struct gs_cell *cell, const struct gs_expiry *expiry,
+                       uint64_t *ret_round);
+/* True if every acting member had acknowledged all events of the aggregate at the last refresh. */
 bool gs_expiry_is_acknowledged(const struct gs_core *core, const struct gs_cell *cell);
-/* Returns the region of a member whose acknowledgment is missing, or NULL. */
-const char *gs_expiry_find_awaited(const struct gs_core *core, const struct gs_cell *cell, bool only_reachable);
+/* Returns the region of an acting member whose acknowledgment is missing, or NULL. */
+const char *gs_expiry_find_awaited(const struct gs_core *core, const struct gs_cell *cell, bool is_reachable);
 
 #endif

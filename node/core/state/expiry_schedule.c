@@ -1,28 +1,21 @@
 /* When aggregates expire, and which of them are hidden. A cell that has an expiry time is in one of three heaps, so
  * that deletions that lag behind do not delay the hiding of other aggregates. */
 #include "node/base/assertion.h"
-#include "node/core/closing/closing.h"
 #include "node/core/cold/cold.h"
-#include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/index/indexes.h"
-#include "node/core/origins/registry.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
 #include "node/core/state/private.h"
+#include "node/model/internal_types.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/heap.h>
 
 #include <stdlib.h>
 #include <string.h>
-
-enum {
-    ROUND_SHIFT = 16,   /* in the heap of waiting aggregates, the lower bits of a key are a delay */
-    DELETION_MS = 40000 /* a setter that has acknowledged is running, so it has this long for a backlog of deletions */
-};
 
 bool gs_expiry_has_passed(const struct gs_core *core, uint64_t at_ms) {
     return at_ms <= gs_removal_time_ms(core) && !core->mode.recovering;
@@ -80,36 +73,30 @@ int gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
     return enqueue(core, cell, false, at_ms);
 }
 
-static uint64_t deletion_delay_ms(const struct gs_core *core, const struct gs_expiry *expiry) {
-    const struct gs_origin_state *setter = gs_registry_find(core, &expiry->set.origin);
-    const uint64_t turn_ms = gs_expiry_patience_ms(core, expiry);
-    const bool is_left_to_setter = turn_ms > 0 && setter != NULL && !gs_closing_is_ended(core, &setter->key) &&
-                                   gs_drain_of_region(core, setter->region) == NULL;
-    return turn_ms + (is_left_to_setter ? DELETION_MS : 0);
-}
-
 int gs_expiry_await_acks(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry) {
     GS_ASSERT(cell->expired);
-    const uint64_t delay_ms = expiry->is_announced ? deletion_delay_ms(core, expiry) : 0;
-    const int error = gs_expiry_acks_add(core, cell);
-    return error != 0 ? error : enqueue(core, cell, true, (core->expiries->acks.ended + 2) << ROUND_SHIFT | delay_ms);
+    uint64_t round = 0;
+    const int error = gs_expiry_acks_add(core, cell, expiry, &round);
+    return error != 0 ? error : enqueue(core, cell, true, round);
 }
 
 int gs_expiry_release(struct gs_core *core, uint32_t limit) {
     struct gs_expiry_acks *acks = &core->expiries->acks;
     int error = 0;
-    while (error == 0 && acks->waiting.count > 0 && acks->waiting.items[0].ms >> ROUND_SHIFT <= acks->ended) {
+    while (error == 0 && acks->waiting.count > 0 && acks->waiting.items[0].ms <= acks->ended) {
         const struct gs_due first = acks->waiting.items[0];
         if (limit-- == 0) {
             acks->refresh_mono_ms = core->mono_ms;
             break;
         }
         /* A state in memory precedes a backlog, which would otherwise checkpoint, evict and load it once more. */
-        const uint64_t delay_ms = first.ms % (1U << ROUND_SHIFT);
-        const bool is_cheap = delay_ms == 0 && first.cell->aggregate != NULL;
-        error = gs_expiry_put(core, first.cell, is_cheap ? 1 : gs_removal_time_ms(core) + delay_ms);
+        error = gs_expiry_put(core, first.cell, first.cell->aggregate != NULL ? 1 : gs_removal_time_ms(core));
     }
     return error;
+}
+
+uint32_t gs_expiry_waiting_count(const struct gs_core *core) {
+    return core->expiries->acks.waiting.count;
 }
 
 bool gs_expiry_renews(const struct gs_delta *delta) {
@@ -157,25 +144,21 @@ static void note_hidden(struct gs_core *core, const struct gs_cell *cell, uint64
     }
 }
 
-/* A region that received the time late is catching up, so the deletion or a postponement is probably on its way. */
 static int schedule(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
     note_hidden(core, cell, at_ms);
-    return gs_expiry_put(
-        core, cell, cell->expired && cell->expiry_came_late ? gs_removal_time_ms(core) + GS_EXPIRY_SLOT_MS : at_ms);
+    return gs_expiry_put(core, cell, at_ms);
 }
 
 int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell) {
     struct gs_expiry expiry = {0};
     const uint64_t at_ms = gs_expiry_find(cell, &expiry) ? expiry.at_ms : 0;
+    core->expiries->acks.have_homes_changed |= gs_slice_is(gs_cell_type(cell), GS_HOMES_TYPE);
     cell->announced = expiry.is_announced;
     if (expiry.is_announced) {
         mark(core, cell, true);
         return gs_expiry_await_acks(core, cell, &expiry);
     }
     bool passed = at_ms != 0 && gs_expiry_has_passed(core, at_ms);
-    if (!passed) {
-        cell->expiry_came_late = cell->has_unaware_write = false;
-    }
     if (cell->expired) {
         mark(core, cell, at_ms != 0 ? passed : gs_aggregate_has_only_rights(cell->aggregate));
     }

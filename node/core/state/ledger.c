@@ -23,8 +23,6 @@
 
 enum { ORIGINS_SHOWN_MAX = 64, VALUES_MAX = 64 };
 
-static const char reused_id[] = "reused_id";
-
 struct meeting {
     struct gs_core *core;
     struct gs_cell *cell;
@@ -89,8 +87,7 @@ static uint64_t fingerprint_of(const struct meeting *meeting, struct gs_slice pa
     crypto_generichash_init(&hash, NULL, 0, crypto_generichash_BYTES_MIN);
     crypto_generichash_update(&hash, meeting->cell->entry.key.bytes, meeting->cell->entry.key.length);
     crypto_generichash_update(&hash, path.bytes, path.length);
-    const uint32_t count = conflict->rule == reused_id ? 1 : conflict->count; /* one entry for all replaced renewals */
-    for (uint32_t i = 0; i < count; i++) {
+    for (uint32_t i = 0; i < conflict->count; i++) {
         const struct gs_conflict_value *value = &conflict->values[i];
         static const gs_dot nobody;
         const gs_dot *dot = is_field(conflict, value) ? &nobody : &value->dot;
@@ -310,20 +307,6 @@ int gs_ledger_duplicate(struct gs_core *core, const gs_origin *origin, const str
                                   .delta = &change->delta};
         error = meeting.cell != NULL ? record(&meeting, &conflict) : 0;
     }
-    gs_buffer_close(&ids[0]);
-    gs_buffer_close(&ids[1]);
-    return error;
-}
-
-int gs_ledger_replaced(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *deletion,
-                       const struct gs_delta *renewal) {
-    struct gs_buffer ids[2] = {{0}, {0}};
-    struct gs_conflict_value values[] = {as_value(&deletion->origin, deletion->seq, deletion->clock, &ids[0]),
-                                         as_value(&renewal->origin, renewal->seq, renewal->clock, &ids[1])};
-    const struct gs_conflict conflict = {
-        .type = (enum gs_type)GS_LEDGER_EVENT, .rule = reused_id, .count = 2, .values = values};
-    struct meeting meeting = {.core = core, .cell = cell, .delta = deletion};
-    const int error = ids[0].failed != 0 || ids[1].failed != 0 ? GS_ENOMEM : record(&meeting, &conflict);
     gs_buffer_close(&ids[0]);
     gs_buffer_close(&ids[1]);
     return error;

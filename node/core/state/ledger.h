@@ -60,10 +60,6 @@ int gs_ledger_meet(struct gs_core *core, struct gs_cell *cell, const struct gs_d
  * Records it for each aggregate that the event has changed. 0 or GS_ENOMEM. */
 int gs_ledger_duplicate(struct gs_core *core, const gs_origin *origin, const struct gs_event *event,
                         const struct gs_idempotency_entry *first);
-/* Records that `deletion` has replaced an aggregate which `renewal` kept alive. Only the ids and timestamps of the
- * deltas are used. Returns 0 or GS_ENOMEM. */
-int gs_ledger_replaced(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *deletion,
-                       const struct gs_delta *renewal);
 /* Removes the paths and values from the entries of erased aggregates. The entries stay, because the journal numbers
  * them consecutively, and readers skip them. */
 void gs_ledger_erase(struct gs_core *core);

@@ -40,8 +40,8 @@ struct gs_expiries {
     uint64_t hidden_until_ms;
     uint64_t not_before_mono_ms; /* the earliest retry after a due aggregate could not be deleted */
     uint64_t started_mono_ms;    /* when this node began to take writes */
-    struct gs_tombstones tombstones;
-    struct gs_buffer list; /* owned: the sorted entries of both stored lists (expiry_list.c) */
+    struct gs_buffer list;       /* owned: the sorted entries of both stored lists (expiry_list.c) */
+    bool is_list_unsaved;
 };
 
 struct gs_held_erasure {

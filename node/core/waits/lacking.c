@@ -22,7 +22,6 @@
 #include "node/core/waits/waits.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/spend.h"
-#include "node/core/write/write_expired.h"
 #include "node/model/op_properties.h"
 
 #include <globalstate/rights.h>
@@ -265,40 +264,6 @@ static int find_counters(struct search *search, const struct gs_event *events, u
     return error;
 }
 
-struct predecessor {
-    struct search *search;
-    const struct gs_cell *cell;
-};
-
-static int add_old_counter(void *context, const struct gs_rights *rights) {
-    const struct predecessor *old = context;
-    struct gs_path path;
-    struct counter *counter = gs_path_copy(&rights->path, old->search->arena, &path) == 0
-                                  ? obtain(old->search, gs_cell_type(old->cell), gs_cell_id(old->cell), &path)
-                                  : NULL;
-    if (counter == NULL) {
-        return GS_ENOMEM;
-    }
-    counter->needed_drawing = counter->lacking.needed = gs_write_rights_to_discard(old->search->core, rights);
-    return 0;
-}
-
-/* Adds the counters of the expired aggregates whose ids the writes reuse. Returns 0 or GS_ENOMEM. */
-static int add_predecessors(struct search *search, const struct gs_command *command, uint32_t first, uint32_t end) {
-    int error = 0;
-    for (uint32_t i = first; i < end; i++) {
-        const struct gs_write *write = &command->request.write.writes[i];
-        for (uint32_t j = 0; j < write->change_count && error == 0; j++) {
-            const struct gs_write_change *change = &write->changes[j];
-            struct predecessor old = {search, gs_cell_find(search->core, change->aggregate_type, change->aggregate_id)};
-            if (command->result.write.items[i].changes[j].reuses_id) {
-                error = gs_aggregate_visit_rights(old.cell->aggregate, add_old_counter, &old);
-            }
-        }
-    }
-    return error;
-}
-
 static bool lacks(const struct counter *counter) {
     return counter->needs_decision || counter->lacking.needed > counter->held;
 }
@@ -532,12 +497,11 @@ static int request_rights(struct gs_core *core, struct gs_command *command, uint
     }
     int outcome = GS_GATE_DONE;
     memcpy(search.counters.secret, core->cells.table.secret, sizeof search.counters.secret);
-    int error = rejected->awaits_removal ? add_predecessors(&search, command, first, end)
-                                         : gs_write_try(core, command, first, end, &arena, &trial);
+    int error = gs_write_try(core, command, first, end, &arena, &trial);
     if (error == 0 && trial.result.error != 0) {
         error = adopt_error(&search, command, rejected, &trial);
     } else if (error == 0) {
-        error = find_counters(&search, trial.events, rejected->awaits_removal ? 0 : end - first);
+        error = find_counters(&search, trial.events, end - first);
         const struct counter *worst = error == 0 ? find_worst(&search) : NULL;
         const uint64_t until_mono_ms = find_shares_deadline(&search, command, first, end);
         if (worst != NULL && is_reachable(core, worst) && command->progress.write.before != NULL &&

@@ -1,6 +1,5 @@
 /* Serves a peer's request for rights with an ordinary transfer. The peer gets the requested amount, or an equal share
  * if that is more, so that its next write needs no request. */
-#include "node/core/closing/takeover.h"
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
 #include "node/core/home/follow.h"
@@ -131,10 +130,7 @@ int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const stru
     if (cell->aggregate == NULL) { /* the peer repeats its request */
         return gs_cold_ask(core, cell);
     }
-    int error = gs_takeover_discard_late(core, question->type, question->id);
-    if (error != 0) {
-        return error == GS_EBUSY ? 0 : error; /* the peer repeats its request */
-    }
+    int error = 0;
     bool hands_over = false;
     int64_t amount = choose_amount(core, question, cell, &path, &hands_over);
     const struct gs_home_question for_record = {

@@ -7,7 +7,6 @@
 #include "node/core/closing/failure.h"
 #include "node/core/closing/lease.h"
 #include "node/core/closing/suspension.h"
-#include "node/core/closing/takeover.h"
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/metering.h"
@@ -355,13 +354,7 @@ GATE(expiry) {
         gs_expiry_any(core) &&
         (attempt->phase != APPLY || !gs_write_finds_name(core, &command->request.write.writes[attempt->first]));
     const uint32_t earlier = core->log.writer.count;
-    int error = may_wait ? gs_write_await_expiry(core, command, attempt->first, attempt->end) : 0;
-    for (uint32_t i = attempt->first; i < attempt->end; i++) {
-        const struct gs_write *write = &command->request.write.writes[i];
-        for (uint32_t j = 0; j < write->change_count && error == 0; j++) {
-            error = gs_takeover_discard_late(core, write->changes[j].aggregate_type, write->changes[j].aggregate_id);
-        }
-    }
+    const int error = may_wait ? gs_write_await_expiry(core, command, attempt->first, attempt->end) : 0;
     gs_write_skip_silent_versions(core, command, attempt->first, attempt->end);
     const bool has_filled =
         error == 0 && core->log.writer.count > earlier && is_full(core, command->request.write.count - attempt->first);
@@ -394,16 +387,8 @@ static int await_lacking(struct gs_core *core, struct gs_command *command, struc
     if (!awaits_removal(command, attempt)) {
         return gs_rights_await(core, command, attempt->first, attempt->end, attempt->update);
     }
-    const int result = gs_write_reuse_ids(core, command, attempt->first, attempt->end);
-    if (result == GS_EBOUND) { /* a holder that is unreachable now may return during the wait */
-        const int outcome = gs_rights_await(core, command, attempt->first, attempt->end, attempt->update);
-        const bool waits = outcome == GS_GATE_DONE && core->mono_ms < command->progress.write.until_mono_ms;
-        return waits ? await_expiry(core, command) : outcome;
-    }
-    if (result == GS_EBUSY || (result == 0 && is_full(core, command->request.write.count - attempt->first))) {
-        return await_expiry(core, command);
-    }
-    return result == 0 ? expiry(core, command, attempt) : result > 0 ? GS_GATE_DONE : result;
+    return gs_write_awaits_removal(core, command, attempt->first, attempt->end) ? await_expiry(core, command)
+                                                                                : GS_GATE_DONE;
 }
 
 /* Validates an atomic batch on copies of its aggregates. */

@@ -24,7 +24,6 @@ struct spending {
     bool left;       /* a pool remains that this node may not draw now */
     bool asks;       /* the command also requests the shares of other regions, and waits for them */
     bool only_unset; /* spend only counters that are already unset, and unset each again; otherwise spend all */
-    bool unsets;     /* unset each counter, although all are spent */
 };
 
 /* A write with a base removes only what its client saw, and does not wait. */
@@ -56,7 +55,7 @@ static int spend(struct spending *spending, const struct gs_rights *rights, int6
         return GS_ENOMEM;
     }
     struct gs_op unset = {.kind = GS_OP_UNSET, .path = op.path, .type = GS_TYPE_BOUNDED_COUNTER, .leaves_rights = true};
-    return spending->only_unset || spending->unsets ? add(spending, &unset) : 0;
+    return spending->only_unset ? add(spending, &unset) : 0;
 }
 
 /* What this region is to spend of the counter. */
@@ -105,16 +104,6 @@ int gs_spend_dropped_ops(const struct gs_core *core, const struct gs_write_chang
     struct spending spending = {
         .core = core, .type = change->aggregate_type, .id = change->aggregate_id, .arena = arena, .only_unset = true};
     int error = gs_aggregate_visit_rights(aggregate, spend_counter, &spending);
-    *ret_ops = spending.ops;
-    *ret_count = spending.count;
-    return error;
-}
-
-int gs_spend_share_ops(const struct gs_core *core, const struct gs_cell *cell, struct gs_arena *arena,
-                       const struct gs_op **ret_ops, uint32_t *ret_count) {
-    struct spending spending = {
-        .core = core, .type = gs_cell_type(cell), .id = gs_cell_id(cell), .arena = arena, .unsets = true};
-    int error = gs_aggregate_visit_rights(cell->aggregate, spend_counter, &spending);
     *ret_ops = spending.ops;
     *ret_count = spending.count;
     return error;

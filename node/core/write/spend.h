@@ -55,11 +55,6 @@ int gs_spend_dropped_ops(const struct gs_core *core, const struct gs_write_chang
 int gs_spend_leftover_ops(struct gs_core *core, const struct gs_cell *cell, struct gs_arena *arena,
                           const struct gs_op **ret_ops, uint32_t *ret_count);
 
-/* Builds operations, in `arena`, that spend this region's rights of all bounded counters of an aggregate in memory, and
- * unset those counters. Returns 0 or GS_ENOMEM. */
-int gs_spend_share_ops(const struct gs_core *core, const struct gs_cell *cell, struct gs_arena *arena,
-                       const struct gs_op **ret_ops, uint32_t *ret_count);
-
 /* True if one of the ops names the path, or a path above or below it. */
 bool gs_spend_is_touched(const struct gs_op *ops, uint32_t count, const struct gs_path *path);
 

@@ -2,11 +2,8 @@
 
 #include "node/base/assertion.h"
 #include "node/core/closing/failover.h"
-#include "node/core/drain/drain.h"
-#include "node/core/forks/lost_writes.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
-#include "node/core/peers/keepers.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
@@ -33,6 +30,12 @@ static bool is_undeleted(const struct gs_cell *cell) {
 
 bool gs_write_meets_expired(const struct gs_core *core, const struct gs_write *write, const struct gs_cell *cell) {
     return !write->internal && is_undeleted(cell) && !gs_timers_write_precedes_expiry(core, write, cell);
+}
+
+bool gs_write_comes_too_early(const struct gs_core *core, const struct gs_cell *cell,
+                              const struct gs_event_change *change) {
+    return ((cell != NULL && cell->expiry != 0) || gs_expiry_renews(&change->delta)) &&
+           gs_home_step_of(core, change->aggregate_type) != GS_HOME_OWNED && gs_expiry_find_unaware(core) != NULL;
 }
 
 struct awaited {
@@ -62,12 +65,14 @@ static int advance_one(struct gs_core *core, const struct gs_write *write, struc
     if (!gs_writer_may(core, GS_WRITER_EXPIRY)) {
         return 0;
     }
+    struct gs_expiry expiry;
     error = !needs_acks ? 0 : is_announced ? gs_expiry_acks_refresh(core) : gs_expiry_announce(core, cell);
-    if (error == 0 && (!needs_acks || gs_expiry_is_acknowledged(core, cell))) {
-        return gs_expiry_delete(core, cell, false);
+    if (error == 0 && (!needs_acks || (gs_expiry_find(cell, &expiry) && gs_expiry_is_owner(core, cell, &expiry) &&
+                                       gs_expiry_is_acknowledged(core, cell)))) {
+        return gs_expiry_delete(core, cell);
     }
     awaited->acks = awaited->acks || gs_expiry_awaits_peers(core) || gs_expiry_find_awaited(core, cell, true) != NULL ||
-                    gs_expiry_find_awaited(core, cell, false) == NULL; /* the last one may not be stored yet */
+                    gs_expiry_find_awaited(core, cell, false) == NULL; /* the deletion is on its way */
     return error;
 }
 
@@ -89,6 +94,13 @@ static int advance_all(struct gs_core *core, const struct gs_command *command, u
     return 0;
 }
 
+/* The wait for the rights that a deletion leaves begins after it. */
+static void extend_wait(const struct gs_core *core, struct gs_command *command) {
+    uint64_t *until_mono_ms = &command->progress.write.until_mono_ms;
+    *until_mono_ms =
+        *until_mono_ms > core->mono_ms + command->wait_ms ? *until_mono_ms : core->mono_ms + command->wait_ms;
+}
+
 int gs_write_await_expiry(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end) {
     struct gs_write_progress *progress = &command->progress.write;
     struct awaited awaited = {0};
@@ -98,8 +110,7 @@ int gs_write_await_expiry(struct gs_core *core, struct gs_command *command, uint
         progress->expiry_until_mono_ms = error == 0 ? core->mono_ms + ACK_WAIT_MS : 0;
     }
     if (error == 0 && awaited.acks && core->mono_ms < progress->expiry_until_mono_ms) {
-        const uint64_t until_mono_ms = core->mono_ms + command->wait_ms;
-        progress->until_mono_ms = progress->until_mono_ms > until_mono_ms ? progress->until_mono_ms : until_mono_ms;
+        extend_wait(core, command);
         return GS_EBUSY;
     }
     return error == 0 && awaited.others && core->mono_ms < progress->until_mono_ms ? GS_EBUSY : error;
@@ -112,7 +123,7 @@ int gs_write_after_expiry(const struct gs_core *core, const struct gs_aggregate 
 
 int gs_write_check_reuse(const struct gs_write *write, struct gs_write_result *result) {
     for (uint32_t i = 0; result->changes != NULL && i < write->change_count; i++) {
-        if (result->changes[i].reuses_id) {
+        if (result->changes[i].awaits_expiry) {
             result->awaits_removal = true;
             return gs_problem_set(&result->problem, GS_EOVERLOADED, "",
                                   "the aggregate has expired, and this region cannot delete it now");
@@ -128,24 +139,12 @@ static bool has_discarder(const struct gs_core *core, const struct gs_rights_hol
     return holder != NULL && (holder->is_latest || has_heir);
 }
 
-int64_t gs_write_rights_to_discard(const struct gs_core *core, const struct gs_rights *rights) {
-    int64_t sum = rights->pool > 0 ? rights->pool : 0;
-    for (const struct gs_rights_holder *it = rights->holders; it < rights->holders + rights->count; it++) {
-        if (has_discarder(core, it) && __builtin_add_overflow(sum, it->rights, &sum)) {
-            return INT64_MAX;
-        }
-    }
-    return sum;
-}
-
 static int will_be_discarded(void *core, const struct gs_rights *rights) {
-    return gs_write_rights_to_discard(core, rights) > 0;
-}
-
-static int reject_recreation(struct gs_problem *problem) {
-    return gs_problem_set(problem, GS_EBOUND, NULL,
-                          "the aggregate has expired, and cannot be created again until all regions have "
-                          "discarded their rights of its bounded counters");
+    bool will = rights->pool > 0;
+    for (uint32_t i = 0; i < rights->count && !will; i++) {
+        will = has_discarder(core, &rights->holders[i]);
+    }
+    return will;
 }
 
 int gs_write_check_recreation(struct gs_core *core, const struct gs_aggregate *aggregate, const struct gs_delta *delta,
@@ -156,7 +155,9 @@ int gs_write_check_recreation(struct gs_core *core, const struct gs_aggregate *a
     }
     for (uint32_t i = 0; i < delta->count; i++) {
         if (delta->changes[i].kind != GS_OP_UNSET) {
-            return reject_recreation(problem);
+            return gs_problem_set(problem, GS_EBOUND, NULL,
+                                  "the aggregate has expired, and cannot be created again until all regions have "
+                                  "discarded their rights of its bounded counters");
         }
     }
     return 0;
@@ -164,7 +165,6 @@ int gs_write_check_recreation(struct gs_core *core, const struct gs_aggregate *a
 
 struct search {
     struct gs_core *core;
-    const struct gs_cell *cell;
     const struct gs_delta *delta;
 };
 
@@ -197,26 +197,6 @@ int gs_write_check_counters(struct gs_core *core, const struct gs_write_change *
                                        "have discarded their rights of it");
 }
 
-static int is_held_elsewhere(void *context, const struct gs_rights *rights) {
-    const struct search *search = context;
-    for (const struct gs_rights_holder *it = rights->holders; it < rights->holders + rights->count; it++) {
-        if (has_discarder(search->core, it) && !gs_drain_may_spend(search->core, &it->origin)) {
-            return 1;
-        }
-    }
-    return rights->pool > 0 && !gs_keeper_is_self(search->core, gs_cell_type(search->cell), gs_cell_id(search->cell));
-}
-
-/* Returns GS_EBUSY while the write may wait for other regions to discard their rights, and then 1. */
-static int await_discard(const struct gs_core *core, const struct gs_command *command, struct gs_write_result *result) {
-    if (core->mono_ms < command->progress.write.until_mono_ms) {
-        return GS_EBUSY;
-    }
-    result->is_unreachable = true;
-    result->awaits_failover = command->wait_ms > 0 && gs_failover_is_expected(core);
-    return 1;
-}
-
 static int keep_earliest(void *context, const struct gs_timer *timer) {
     struct gs_timer *earliest = context;
     *earliest = timer->at_ms < earliest->at_ms ? *timer : *earliest;
@@ -236,30 +216,53 @@ static void explain_timer(const struct gs_core *core, const struct gs_cell *cell
     }
 }
 
-/* Returns 0 if the aggregate may be deleted early, and otherwise the same as gs_write_reuse_ids. */
-static int check_early_deletion(struct gs_core *core, const struct gs_command *command, const struct gs_cell *cell,
-                                struct gs_write_result *result) {
+/* Names what the change waits for. Returns false if that is unlikely to end soon. */
+static bool explain_wait(const struct gs_core *core, const struct gs_command *command, const struct gs_cell *cell,
+                         struct gs_problem *problem) {
     struct gs_expiry expiry;
-    if (!gs_expiry_find(cell, &expiry) || !expiry.is_announced || !gs_writer_may(core, GS_WRITER_EXPIRY) ||
-        gs_lost_write_is_awaited(core, gs_cell_type(cell), gs_cell_id(cell))) {
+    if (!is_undeleted(cell)) {
+        gs_problem_set(problem, GS_EOVERLOADED, "",
+                       "an aggregate with an expiry time cannot be written until region %s has acknowledged this "
+                       "region's start",
+                       gs_expiry_find_unaware(core));
+        return true;
+    }
+    if (!gs_expiry_find(cell, &expiry) || !expiry.is_announced) {
         if (command->player.length == 0) { /* players cannot see timers */
-            explain_timer(core, cell, &result->problem);
+            explain_timer(core, cell, problem);
         }
-        return 1;
+        return false;
     }
-    if (!expiry.is_reported || gs_expiry_is_confirmed(core, gs_cell_type(cell))) {
-        const char *region = gs_expiry_find_awaited(core, cell, false);
-        gs_problem_set(
-            &result->problem, GS_EOVERLOADED, "",
-            "the aggregate has expired, but its id cannot be reused until region %s has confirmed the expiry",
-            region != NULL ? region : core->origins.self->region);
-        return core->mono_ms < command->progress.write.home_until_mono_ms ? GS_EBUSY : 1;
+    const struct gs_origin_state *owner = gs_expiry_find_owner(core, &expiry.set.origin);
+    const char *region = gs_expiry_find_awaited(core, cell, false);
+    region = region != NULL ? region : gs_expiry_find_awaited(core, cell, true);
+    gs_problem_set(problem, GS_EOVERLOADED, "",
+                   "the aggregate has expired, but its id cannot be reused until region %s has confirmed the expiry",
+                   region != NULL ? region : (owner != NULL ? owner : core->origins.self)->region);
+    return true;
+}
+
+bool gs_write_awaits_removal(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end) {
+    while (!command->result.write.items[first].awaits_removal) {
+        first++;
+        GS_ASSERT(first < end);
     }
-    const int found = gs_aggregate_visit_rights(cell->aggregate, is_held_elsewhere, &(struct search){core, cell, NULL});
-    if (found > 0) {
-        result->error = reject_recreation(&result->problem);
+    struct gs_write_result *rejected = &command->result.write.items[first];
+    if (rejected->error == GS_EBOUND) { /* other regions must discard their rights */
+        const bool waits = core->mono_ms < command->progress.write.until_mono_ms;
+        rejected->is_unreachable = !waits;
+        rejected->awaits_failover = !waits && command->wait_ms > 0 && gs_failover_is_expected(core);
+        return waits;
     }
-    return found > 0 ? GS_EBOUND : found;
+    const struct gs_write *write = &command->request.write.writes[first];
+    for (uint32_t i = 0; rejected->error == GS_EOVERLOADED && i < write->change_count; i++) {
+        if (rejected->changes[i].awaits_expiry) {
+            extend_wait(core, command);
+            return explain_wait(core, command, find_cell(core, &write->changes[i]), &rejected->problem) &&
+                   core->mono_ms < command->progress.write.home_until_mono_ms;
+        }
+    }
+    return false;
 }
 
 /* The first version that the writes from `first` on expect of the aggregate decides for all of them. */
@@ -298,41 +301,6 @@ void gs_write_skip_silent_versions(const struct gs_core *core, struct gs_command
             }
         }
     }
-}
-
-/* An earlier write of the batch may have deleted it. */
-static int delete_early(struct gs_core *core, struct gs_cell *cell) {
-    const int error = is_undeleted(cell) ? gs_expiry_delete(core, cell, true) : 0;
-    return error == GS_EINVAL ? 1 : error;
-}
-
-int gs_write_reuse_ids(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end) {
-    struct gs_write_result *results = command->result.write.items;
-    struct gs_write_result *rejected = &results[first];
-    while (!rejected->awaits_removal) {
-        rejected++;
-        GS_ASSERT(rejected < results + end);
-    }
-    if (rejected->error != GS_EOVERLOADED) {
-        return rejected->error == GS_EBOUND ? await_discard(core, command, rejected) : 1;
-    }
-    int error = 0;
-    for (int deletes = 0; deletes < 2; deletes++) { /* nothing is deleted unless everything may be */
-        for (uint32_t i = first; i < end; i++) {
-            const struct gs_write *write = &command->request.write.writes[i];
-            for (uint32_t j = 0; j < write->change_count && error == 0; j++) {
-                struct gs_cell *cell = find_cell(core, &write->changes[j]);
-                error = !results[i].changes[j].reuses_id ? 0
-                        : deletes                        ? delete_early(core, cell)
-                                                         : check_early_deletion(core, command, cell, rejected);
-            }
-        }
-    }
-    if (error == 0) {
-        rejected->error = rejected->problem.code = 0;
-        rejected->awaits_removal = false;
-    }
-    return error;
 }
 
 int gs_write_check_base(const struct gs_core *core, const struct gs_write_change *change,

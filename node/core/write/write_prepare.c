@@ -9,6 +9,7 @@
 #include "node/core/origins/merged.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/joining.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
@@ -342,8 +343,8 @@ static bool retains_expiry(const struct gs_core *core, const struct gs_write *wr
         matters = ops[i].path.depth == 0 && ops[i].kind != GS_OP_REQUIRE &&
                   (ops[i].kind != GS_OP_EXPIRE || gs_map_get(ops[i].value, "at").length > 0);
     }
-    return matters && !gs_event_type_has(write->event_type, GS_EVENTS_EXPIRE) &&
-           gs_expiry_needs_acks(core, change->aggregate_type);
+    return matters && !gs_event_type_has(write->event_type, GS_EVENTS_EXPIRE) && gs_joining_has_others(core) &&
+           gs_home_step_of(core, change->aggregate_type) != GS_HOME_OWNED;
 }
 
 int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *change,
@@ -541,22 +542,6 @@ static void fill_event(const struct gs_core *core, const struct gs_write *write,
     };
 }
 
-/* A write that is too large must fail before it deletes the expired aggregate. Returns the error of its rejection. */
-static int check_reuse_size(const struct gs_core *core, const struct gs_write *write, const struct gs_stamp *stamp,
-                            struct gs_event_change *changes, struct gs_write_result *result) {
-    struct gs_batch_writer writer = {0};
-    struct gs_event event;
-    fill_event(core, write, stamp, &event);
-    event.changes = changes;
-    gs_batch_writer_begin(&writer, &stamp->origin, stamp->seq);
-    result->awaits_removal =
-        gs_batch_writer_add(&writer, &event) != GS_ETOOBIG || (!write->undivided && gs_write_has_parts(&event));
-    gs_batch_writer_close(&writer);
-    return result->awaits_removal
-               ? GS_EOVERLOADED
-               : gs_problem_set(&result->problem, GS_ETOOBIG, "", "%s", gs_error_message(GS_ETOOBIG));
-}
-
 int gs_write_prepare_part(struct gs_core *core, const struct gs_write *write, size_t bytes, struct gs_arena *arena,
                           struct gs_event *ret_event) {
     struct gs_event_change *changes = gs_arena_alloc(arena, (write->change_count + 1) * sizeof *changes);
@@ -645,7 +630,7 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
                                               .aggregate_id = change->aggregate_id,
                                               .seal = gs_personal_seal(core, change)};
         if (result->changes != NULL) {
-            result->changes[i].reuses_id = false;
+            result->changes[i].awaits_expiry = false;
         }
         result->already_applied = gs_write_is_applied(change, target.aggregate);
         if (result->already_applied) {
@@ -668,9 +653,10 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
             error = gs_write_prepare_change(core, change, &target, &stamp, &violations, &changes[i].delta, result);
         }
         if (error == 0 && trial == NULL && !write->internal) { /* a trial assumes that other regions respond */
-            if (gs_write_meets_expired(core, write, cells[i])) {
+            if (gs_write_meets_expired(core, write, cells[i]) ||
+                gs_write_comes_too_early(core, cells[i], &changes[i])) {
                 GS_ASSERT(result->changes != NULL);
-                result->changes[i].reuses_id = changes[i].delta.count > 0;
+                result->changes[i].awaits_expiry = changes[i].delta.count > 0;
             } else if (spent != NULL) {
                 error = gs_write_check_recreation(core, stored, &changes[i].delta, &result->problem);
             } else if (change->kind != GS_WRITE_BACK && cells[i] != NULL &&
@@ -680,7 +666,10 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
         }
         gs_aggregate_free(spent);
         result->spends = result->spends || (error == 0 && gs_delta_spends(&changes[i].delta));
-        if ((result->spends || error == GS_EBOUND) && (!write->internal || write->cancels) &&
+        /* A suspension may let the aggregate expire at its old time. */
+        result->renews = result->renews || (error == 0 && cells[i] != NULL && cells[i]->expiry != 0 &&
+                                            gs_expiry_renews(&changes[i].delta));
+        if ((result->spends || result->renews || error == GS_EBOUND) && (!write->internal || write->cancels) &&
             gs_peer_lease_is_fenced(core)) {
             return gs_peer_lease_refuse(core, &result->problem);
         }
@@ -700,7 +689,7 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
         return gs_rules_refuse(&violations, result);
     }
     if (scratch == NULL && gs_write_check_reuse(write, result) != 0) {
-        return check_reuse_size(core, write, &stamp, changes, result);
+        return GS_EOVERLOADED;
     }
     if (scratch == NULL) {
         gs_write_add_purges(core, write, cells, changes, arena);

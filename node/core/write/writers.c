@@ -45,11 +45,10 @@ static const unsigned stopped_by[GS_WRITER_COUNT] = {
     [GS_WRITER_DRAIN_COMMANDS] = DECIDES | UNSOUND,
     [GS_WRITER_SUSPENSIONS] = DECIDES | UNSOUND,
 
-    /* These respond to an event that has arrived, so they cannot wait for the end of a catch-up. */
+    /* This responds to an event that has arrived, so it cannot wait for the end of a catch-up. */
     [GS_WRITER_ERASURES] = REMOVES,
-    [GS_WRITER_EXPIRY] = REMOVES,
     /* A missing event may postpone the expiry, or use the revision. */
-    [GS_WRITER_EXPIRY_SWEEP] = REMOVES | DECIDES,
+    [GS_WRITER_EXPIRY] = REMOVES | DECIDES,
     [GS_WRITER_REVISIONS] = REMOVES | DECIDES,
     /* The heir of a suspended region runs its timers too. */
     [GS_WRITER_TIMERS] = REMOVES | DECIDES | GS_OBSTACLE_FENCED,

@@ -31,8 +31,7 @@ enum gs_writer {
     GS_WRITER_DRAIN_COMMANDS,
     GS_WRITER_DRAINS,
     GS_WRITER_ERASURES,
-    GS_WRITER_EXPIRY,       /* deletes an expired aggregate that an event or a write has touched */
-    GS_WRITER_EXPIRY_SWEEP, /* deletes the others */
+    GS_WRITER_EXPIRY,
     GS_WRITER_FEATURE_LEVELS,
     GS_WRITER_HOMES,
     GS_WRITER_IMPORTS,

@@ -98,9 +98,9 @@ struct gs_write {
 /* The result of a write for one aggregate. */
 struct gs_change_result {
     uint64_t version;
-    bool created;   /* the aggregate did not exist before */
-    bool reuses_id; /* the change needs the deletion of an expired aggregate (node/core/write/write_expired.h) */
-    bool remains;   /* the write changed nothing, and the durable aggregate exists */
+    bool created;       /* the aggregate did not exist before */
+    bool awaits_expiry; /* the change must wait for an expiry (node/core/write/write_expired.h) */
+    bool remains;       /* the write changed nothing, and the durable aggregate exists */
     /* the write is an idempotent retry whose aggregate no longer exists here, so the result has no vector clock */
     bool is_purged;
     bool may_read; /* the command's player may read the state after the write; not set for a volatile aggregate */
@@ -157,6 +157,7 @@ struct gs_write_result {
     bool exceeds_budget;
     bool is_volatile; /* the write is volatile, so nothing is stored and `seq` is 0 */
     bool at_home;     /* the write changes an aggregate that has a home */
+    bool renews;      /* the write changes the expiry time that an aggregate had */
     bool spends;      /* the write spends or transfers rights of a bounded counter */
     /* If `error` is GS_EHOME, the owner region that is unreachable. For an idempotent retry (`replayed`), the region
      * that executed the original write. In other cases the home was this region. */

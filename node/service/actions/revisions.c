@@ -177,6 +177,9 @@ static int plan_schema(struct gs_request *request, struct gs_response *response,
         if (!gs_part_is_map(schema->document)) {
             return gs_problem_set(&fault->problem, GS_EINVAL, "/manifest", "a schema of the revision is not an object");
         }
+        if (deployment->plan.returns_to.length == 0 && gs_schema_check_new(schema->document, &fault->problem) != 0) {
+            return fault->problem.code;
+        }
     }
     return gs_await_schema_plan(request, schema, deployment->force, plan_next, fault);
 }

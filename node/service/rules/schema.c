@@ -395,6 +395,14 @@ static void close_against(void *state) {
     gs_buffer_close(&against->shown);
 }
 
+int gs_schema_check_new(struct gs_slice document, struct gs_problem *problem) {
+    return gs_slice_is(gs_map_text(document, "expiry"), "prompt")
+               ? gs_problem_set(problem, GS_EINVAL, "/expiry",
+                                "cannot be \"prompt\", because every expiry waits for the other regions: remove the "
+                                "member, and see docs/expiry.md for ids that must be reusable during an outage")
+               : 0;
+}
+
 int gs_handle_put_schema(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct against *against = gs_step_state(request, sizeof *against, close_against);
     struct gs_rules rules;
@@ -415,7 +423,7 @@ int gs_handle_put_schema(struct gs_request *request, struct gs_response *respons
     if (error == 0) {
         error = gs_rules_read(against->document, &request->arena, &rules, &fault->problem);
     }
-    if (error != 0) {
+    if (error != 0 || (error = gs_schema_check_new(against->document, &fault->problem)) != 0) {
         return error;
     }
     gs_access_warnings_write(&rules, request->service->region, &against->warnings);

@@ -287,7 +287,8 @@ static bool wants_change(const struct gs_queue_settings *settings, const struct 
 
 bool gs_queue_settings_want(const struct gs_queue_settings *settings, const struct gs_event *event) {
     if (settings->event_type_count > 0 ? !is_among(event->event_type, settings->event_types, settings->event_type_count)
-                                       : gs_event_type_has(event->event_type, GS_EVENTS_SILENT)) {
+                                       : gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE) &&
+                                             !gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE)) {
         return false;
     }
     for (uint32_t i = 0; i < event->change_count; i++) {
