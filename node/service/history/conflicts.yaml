@@ -95,8 +95,8 @@ LedgerEntry:
 
         In both cases, both events take effect. The values of the entry are the two event IDs, the earlier one first.
 
-        `reused_id` reports that a write has replaced an expired aggregate which an unreachable region had renewed. The
-        winner's value is the ID of the deletion, which a rollback can cancel. The loser's is the ID of the renewal.
+        `reused_id` comes only from releases before 0.9, in which a write could replace an expired aggregate that another
+        region had renewed. The winner's value is the ID of the deletion, and the loser's is the ID of the renewal.
       example: last_writer_wins
     winner: {$ref: "#/components/schemas/LedgerValue"}
     losers: {type: array, minItems: 1, items: {$ref: "#/components/schemas/LedgerValue"}}

@@ -113,7 +113,8 @@ StateOmitted:
   type: boolean
   description: >-
     Only in the feed and for workers. Present and true if `ops` would end with a `set` of the whole state, as after
-    the renewal of an expired aggregate, but the state exceeds 4 MiB. Read it with `atVersion` instead.
+    the renewal of an aggregate that a release before 0.9 had reported as expired, but the state exceeds 4 MiB. Read it
+    with `atVersion` instead.
 PastEvent:
   type: object
   additionalProperties: false

@@ -30,8 +30,8 @@
       the log. It sends only the latest state if the state is 64 KiB or larger, or if rebuilding would exceed about
       2,000 events per second.
 
-      **Expiry.** The announcement of an expiry is a change with `"deleted":true`. Late writes to the hidden aggregate
-      and its final deletion cause no message, and the next change counts them in `merged`. If a renewal revives the
+      **Expiry.** The announcement of an expiry is a change with `"deleted":true`. So is `gs.expired`. Late writes to the
+      hidden aggregate cause no message, and the next change counts them in `merged`. If a renewal revives the
       aggregate, the change has the whole `state` instead of `ops`. In a region that already has the renewal, the
       announcement is a change without operations.
 

@@ -124,10 +124,8 @@ Schema:
       type: string
       enum: [prompt, confirmed]
       description: >-
-        With `prompt`, the default, a region writes `gs.expired` at the expiry time that it knows, and a renewal from
-        another region can still revive the aggregate. With `confirmed`, that announcement has the type
-        `gs.expiry.announced`, and `gs.expired` follows when every region has acknowledged it. Until then, a write that
-        would create the aggregate again waits, and then fails with 503.
+        Has no effect, because every expiry is confirmed: `gs.expired` follows when the other regions have acknowledged
+        it. Only a stored schema can have `prompt`, and the node rejects a new schema with that value.
     homeFollows:
       type: string
       enum: [writer, player]

@@ -177,9 +177,8 @@ SubscriptionSettings:
       maxItems: 64
       items: {$ref: "#/components/schemas/Name"}
       description: >-
-        Delivers only events of these event types. Defaults to all event types except `gs.expiry.deleted` and
-        `gs.expiry.replaced`, which complete an expiry that `gs.expired` has reported. The default includes those two if
-        they delete late writes.
+        Delivers only events of these event types. Defaults to all event types except the steps of an expiry that
+        `gs.expired` reports, whose types begin with `gs.expiry.`.
     regions: {$ref: "#/components/schemas/SubscriptionRegions"}
     from:
       type: string

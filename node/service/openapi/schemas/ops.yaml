@@ -239,17 +239,16 @@ OpExpire:
     Schedules the deletion of the aggregate in all regions. Specify exactly one of `inSeconds` and `at`; `"at":null`
     cancels the expiry. The history always records the expiry as `at`. If the aggregate does not exist, the event is
     rejected with `guard_failed`. From the expiry time on, all reads and writes treat the aggregate as absent, even
-    before the event `gs.expired` announces the expiry.
+    before its deletion. Of concurrent `expire` operations, the later one wins. A fenced region rejects the operation.
 
-    The region that set the expiry time writes that event. If that region is unavailable, another region writes it a few
-    seconds later. A renewal or cancellation that any region has accepted in time brings the whole aggregate back. Of
-    concurrent `expire` operations, the later one wins. The data is deleted, with all late writes, when every region has
-    acknowledged the announcement. A home, or the only region, announces and deletes in one event.
+    The region that set the expiry time writes `gs.expiry.announced`. A renewal or cancellation that any region has
+    accepted in time brings the whole aggregate back. When every region that has started and is not drained, suspended
+    or retired has acknowledged the announcement, one `gs.expired` event deletes the data, with all late writes. A home,
+    or the only such region, skips the announcement.
 
-    A write to an expired aggregate waits up to a second for renewals from reachable regions. If none arrives and the
-    write is valid, it replaces the aggregate, unless the schema has `"expiry":"confirmed"`. Until all regions have
-    discarded their rights of the aggregate's bounded counters, such a write waits, and then fails with
-    `insufficient_rights`.
+    A write that would create the aggregate again waits for that deletion, for 3 seconds or a longer `Wait`, and then
+    fails with `overloaded`. Until all regions have discarded their rights of the aggregate's bounded counters, it
+    waits too, and then fails with `insufficient_rights`.
   additionalProperties: false
   required: [op]
   properties:
