@@ -91,8 +91,8 @@ def plan(session: Session, step: Step) -> tuple[dict[str, Any], Editor]:
     else:
         raise Skip("the model does not predict the repair of a rollback to a version in a separated region")
     now = world.state(key, region)
-    if world.may_await_dropped_rights(key, region):
-        raise Skip("a rollback that is rejected if a separated region holds rights of the expired aggregate")
+    if world.may_await_deletion(key, region) or world.may_await_dropped_rights(key, region):
+        raise Skip("a rollback that may wait for the deletion of an expired aggregate, or for its rights")
     if now.may_pass_on_expiry or target.depends_on_unspecified():
         raise Skip("an absent aggregate that still has an expiry time, or a target that awaits a repair")
     editor = world.editor(now, Schema(), region)

@@ -45,8 +45,6 @@ class Recipes(Draws):
                                    VOLATILE_TYPE)
             if "erasure" in self.focus and self.rng.random() < 0.5:
                 yield from self.schema(lambda document: document.update(personal=True))
-            if "expiry" in self.focus and "volatile" not in self.focus and self.rng.random() < 0.3:
-                yield from self.schema(lambda document: document.update(expiry="confirmed"))
             if "gain" in self.focus:
                 yield from self.schema(lambda document: declare(document, "/xp", **GAIN))
             for _ in range(3):
@@ -66,8 +64,6 @@ class Recipes(Draws):
         work += ["expiry"] * ("expiry" in due or "expiry" in self.focus and self.next_fault == "separate"
                               and self.rng.random() < 0.5)
         if "expiry" in self.focus and "volatile" not in self.focus:
-            if self.last_fault == "lapse" and self.next_fault == "join" and self.rng.random() < 0.5:
-                work = []  # Otherwise some write would almost always reuse the id.
             work.insert(0, "renewal" if self.last_fault in ("separate", "stop") else "reuse")
         for name in work:
             yield from getattr(self, "make_" + name.replace(" ", "_").replace("-", "_"))() if name else self.any_steps()

@@ -151,7 +151,7 @@ class Scenario:
     def after_fault(self, step: Step, stopped: Optional[str]) -> None:
         """`stopped` is the region that was stopped before the step."""
         if step["do"] in ("separate", "stop"):
-            self.world.regroup(self.regions.groups)
+            self.world.regroup(self.regions.groups, not self.regions.drained and not self.regions.is_suspended)
         elif step["do"] == "evict":
             self.maybe_evicted = {place for place in self.existing(self.regions.running())
                                   if not self.world.schema(place[1]).ttl}
@@ -161,7 +161,7 @@ class Scenario:
             separated, groups = self.world.since_separation(), self.world.groups
             self.world.regroup(self.regions.groups)
             if self.is_running:
-                expiries.reconcile(self.session, separated, groups)
+                expiries.reconcile(self.world, separated)
             self.restarted |= self.existing([stopped] if stopped else [])
             self.attempt(lambda: verdicts.merge(self.session, separated, groups))
 

@@ -23,7 +23,6 @@ class Schema:
         self.ttl: Optional[int] = lifetime.get("ttlSeconds")
         self.has_homes = self.document.get("writes") == "home"
         self.home_follows_player = self.document.get("homeFollows") == "player"
-        self.confirms_expiry = self.document.get("expiry") == "confirmed"
         self.compensates = self.document.get("onRemoteBreach") == "compensate"
 
     def stored(self, path: Path) -> Path:

@@ -2,7 +2,6 @@
 from dataclasses import dataclass
 
 import audits
-import expiries
 import rules
 import undo
 from outcomes import Difference, Skip, Undetermined, expect, text
@@ -34,9 +33,6 @@ def check_determined(world: World, key: str, events: list[Event], groups: Groups
         raise Difference("separated regions spent the same rights", f"{key}: {text(state.document)}")
     if state.depends_on_unspecified():
         raise Undetermined("the model does not predict the repair of rollbacks that together cancel a whole counter")
-    reuses = expiries.reuses(key, events)
-    if any(not second.saw.isdisjoint(reuses) and any(map(second.concurrent_with, reuses)) for second in reuses):
-        raise Undetermined("the docs leave open whether a second reuse of an id replaces another region's successor")
     for removal in (event for event in events if event.identity[0] and event.drops_rights and len(groups) > 2):
         left = world.state_of(key, removal.saw | {removal}).removed_counters
         if any(path in state.bounded_paths() and path not in state.removed_counters for path in left):

@@ -65,6 +65,7 @@ class World:
         self.events: list[Event] = []
         self.known: dict[str, frozenset[Event]] = {region: frozenset() for region in REGIONS}
         self.groups: Groups = (REGIONS,)  # regions that reach each other; a stopped region is a group of its own
+        self.all_act = True  # False while a stopped region is drained or suspended
         self.schemas = {kind: Schema() for kind in TYPES}
         self.shard = (0, 1)  # that receives the requests
         self.clock = self.events_when_linked = 0
@@ -74,6 +75,10 @@ class World:
     @property
     def is_linked(self) -> bool:
         return len(self.groups) == 1
+
+    @property
+    def lacks_acting_member(self) -> bool:
+        return not self.is_linked and self.all_act
 
     def owns(self, *keys: str) -> bool:
         return all(is_placed(key.split("/")[1], self.shard) for key in keys)
@@ -145,7 +150,8 @@ class World:
         for region in self.group(event.region):
             self.known[region] |= {event}
 
-    def regroup(self, groups: Groups) -> None:
+    def regroup(self, groups: Groups, all_act: bool = True) -> None:
+        self.all_act = all_act
         self.groups, self.events_when_linked, self.regrouped_at = groups, len(self.events), time.time()
         for group in groups:
             self.known.update(dict.fromkeys(group, frozenset().union(*(self.known[region] for region in group))))
@@ -187,16 +193,15 @@ class World:
         events = [event for event in self.history(key, self.known[region]) if event.changes[key]]
         return next((event for event in events[-1:] if event.kind == "expiry" and event.schemas), None)
 
+    def may_await_deletion(self, key: str, region: str) -> bool:
+        expiry = self.last_expiry(key, region)
+        return bool(expiry and self.lacks_acting_member and not self.schema(key).has_homes)
+
     def is_unacknowledged(self, key: str, region: str) -> bool:
         """Whether the aggregate has expired while a region was unreachable that could have renewed it."""
         expiry = self.last_expiry(key, region)
-        return bool(expiry and not self.is_linked and not self.schema(key).has_homes
+        return bool(expiry and self.may_await_deletion(key, region)
                     and self.state_of(key, expiry.saw).expiry.earliest > self.regrouped_at)
-
-    def may_await_confirmation(self, key: str, region: str) -> bool:
-        expiry = self.last_expiry(key, region)
-        return bool(expiry and not self.is_linked and any(
-            schema.confirms_expiry for schema in (expiry.schemas[key], self.schema(key))))
 
     def since_separation(self) -> list[Event]:
         return [] if self.is_linked else self.events[self.events_when_linked:]

@@ -176,7 +176,7 @@ class Write:
         return {path: sum(amount for region, amount in held[path].items() if region not in group) for path in paths}
 
     def reuses_unconfirmed_id(self, predictions: list[Prediction]) -> bool:
-        return any(editor.made and self.world.may_await_confirmation(key, self.region)
+        return any(editor.made and self.world.may_await_deletion(key, self.region)
                    for prediction in predictions if not prediction.refusals
                    for key, editor in prediction.editors.items())
 
@@ -199,8 +199,8 @@ class Write:
         if self.home_is_unreachable() and (not self.step.get("probe") or self.mode == "batch"):
             raise Skip("the home is unreachable")
         is_unconfirmed = self.reuses_unconfirmed_id(predictions)
-        if is_unconfirmed and (not self.step.get("probe") or self.reaches_all):
-            raise Skip("the write would wait for the confirmation of an expiry")
+        if is_unconfirmed and not self.step.get("probe"):
+            raise Skip("the write would wait for the deletion of an expired aggregate")
         self.may_lack_rights = not self.reaches_all and self.lacks_own_rights(predictions)
         self.drops_rights = any(prediction.event.drops_rights for prediction in predictions)
 
@@ -344,7 +344,7 @@ class Write:
             if self.route == "events" and not editor.schema.ttl:
                 change = next(each for each in result.get("changes", [result]) if self.session.key_of(each) == key)
                 compare_ops(change["ops"], self.events[index][key], editor.counted_names)
-            if editor.made and editor.schema.confirms_expiry and self.world.is_unacknowledged(key, self.region):
+            if editor.made and self.world.is_unacknowledged(key, self.region):
                 raise Difference("write: an id is reused before its expiry is confirmed", f"{key} in {self.region}")
             if editor.schema.has_homes:
                 self.check_single_home(key, event)

@@ -34,16 +34,15 @@ def expire(seconds):
     return {"op": "expire", "inSeconds": seconds}
 
 
-@script
+@slow_script
 def recreated_counter_has_old_rights(stage):
     stage.declare(BOUNDED)
     stage.write(earn(1), region="us")
     with stage.partition():
         stage.write(expire(1))
-        stage.await_events("gs.expired")
-        for change in (earn(10), NAME):
-            body = stage.send("PATCH", stage.path, {"ops": [change]}, {"Idempotency-Key": stage.kind}).json
-            expect([body.get("code"), body.get("reason")], ["insufficient_rights", "unreachable"])
+        stage.await_events("gs.expiry.announced")
+        answer = stage.cluster["eu"].call("PATCH", stage.path, {"ops": [earn(10)]}, {"Idempotency-Key": stage.kind})
+        expect(answer.json.get("code"), "overloaded")
     stage.call("PATCH", stage.path, {"ops": [earn(10)]}, {"Idempotency-Key": stage.kind})
     expect(stage.state(), {"gold": 10})
 
@@ -75,7 +74,7 @@ def write_outlives_late_expiry(stage):
     with stage.partition():
         stage.write(earn(5), region="us")
         stage.write(expire(1))
-        stage.await_events("gs.expired")
+        stage.await_events("gs.expiry.announced")
     expect(stage.send("GET", stage.path).json.get("state"), None)
     stage.write(NAME)
     expect(stage.state(), {"name": "ada"})
@@ -97,7 +96,7 @@ def expiry_beside(stage, *ops):
     stage.write(expire(3600))
     with stage.partition():
         stage.write(expire(1))
-        stage.await_events("gs.expired")
+        stage.await_events("gs.expiry.announced")
         stage.write(*ops, expire(3600), region="us")
         yield
 
@@ -604,13 +603,14 @@ def preview_or_rejected_rollback_deletes_hidden_aggregate(stage):
         stage.write(op("set", f"/{batch:0120}", value={f"{key:0120}": 1 for key in range(250)}))
     with stage.partition():
         stage.write(expire(1))
-        stage.await_events("gs.expired")
+        stage.await_events("gs.expiry.announced")
         announcement = stage.history()[-1]
         preview = roll_back({"toVersion": first["version"]}, "?dryRun=true")
         expect([preview["before"], preview["after"]], [{}, {"name": "ada", "gold": 5}])
-        expect(roll_back({"events": [announcement["eventId"]]}).get("code"), "too_large")
         expect(stage.history()[-1]["eventId"], announcement["eventId"])
-        expect(roll_back({"toVersion": first["version"]}).get("eventType"), "gs.rollback")
+    stage.await_events("gs.expired")
+    expect(roll_back({"events": [stage.history()[-1]["eventId"]]}).get("code"), "too_large")
+    expect(roll_back({"toVersion": first["version"]}).get("eventType"), "gs.rollback")
     expect([stage.state(), stage.read().get("expiresAt")], [preview["after"], None])
 
 
@@ -643,16 +643,3 @@ def concurrent_compensations_leave_zero_counter(stage):
             stage.write(op("add", "/items", value=item), *[earn(3)] * (item in "cd"), region=region)
             next_timestamp()
     wait_for_progress("the counter is removed", lambda: stage.state() == {"name": "ada", "items": ["a", "b"]})
-
-
-@slow_script
-def reuse_destroys_other_successor(stage):
-    stage.write(NAME, {"op": "expire", "inSeconds": 3600})
-    with stage.partition():
-        stage.call("DELETE", stage.path, region="us")
-        stage.write(op("set", "/level", value=1), region="us")
-        stage.write({"op": "expire", "inSeconds": 1})
-        stage.await_events("gs.expired")
-        stage.write(earn(5))
-    stage.await_replication()
-    expect(stage.state(), {"gold": 5, "level": 1})

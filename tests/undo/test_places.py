@@ -100,7 +100,7 @@ class Places(unittest.TestCase):
             theft, extraction = (write(near, name, at("unset")) for name in ("hero/ada", "raid/woods"))
             write(far, "hero/ada", assign("/x", "pebble"))
             write(near, "raid/woods", op("expire", inSeconds=1))
-            wait_for("the announcement", lambda: b"gs.expired" in near.call("GET", "/events/raid/woods").body)
+            wait_for("the announcement", lambda: b"gs.expiry.announced" in near.call("GET", "/events/raid/woods").body)
             self.check(near, "raid/woods", extraction, [("/x", "aggregate_gone")])
             cluster.network.heal()
             wait_replicated(near, far)

@@ -550,20 +550,24 @@ class AnnouncedExpiries(Feature):
     since = "0.7.0"
     schemas = {"lobby": {}, "auction": {"expiry": "confirmed"}}
     reads = ("/events/lobby/over", "/events/auction/over")
-    endings = {"lobby": ["gs.expired", "gs.expiry.deleted"], "auction": ["gs.expiry.announced", "gs.expired"]}
+    # Before 0.9, a type without "expiry":"confirmed" had the second ending.
+    endings = (["gs.expiry.announced", "gs.expired"], ["gs.expired", "gs.expiry.deleted"])
 
     def ending(self, name: str) -> list[str]:
         return [each["eventType"] for each in self.us.call("GET", f"/events/{name}/over").json["events"][1:]]
 
+    def has_ended(self) -> bool:
+        return self.ending("lobby") in self.endings and self.ending("auction") == self.endings[0]
+
     def write(self) -> None:
-        for name in self.endings:
+        for name in self.schemas:
             self.eu.write(name + "/over", assign("/host", "ada"), op("expire", inSeconds=1))
         self.cluster.wait_converged()
-        wait_for_progress("the deletions", lambda: all(self.ending(name) == end for name, end in self.endings.items()))
+        wait_for_progress("the deletions", self.has_ended)
 
     def check(self, test: unittest.TestCase) -> None:
-        for name, end in self.endings.items():
-            test.assertEqual(self.ending(name), end)
+        test.assertTrue(self.has_ended())
+        for name in self.schemas:
             test.assertEqual(self.us.write(name + "/over", assign("/round", 2)).json["state"], {"round": 2})
 
 

@@ -21,6 +21,7 @@ from released import write_others, write_players
 from support import builders, standbys
 from support.cluster import REGIONS, Cluster, Node, assert_equal_digests
 from support.forwarder import Network
+from support.players import succeed
 from support.postgres import Postgres
 from support.releases import PREVIOUS, RELEASES, ROOT, VERSION
 from support.waits import wait_for
@@ -285,7 +286,7 @@ class FromPrevious(unittest.TestCase):
         cluster.wait_converged()
         cluster.network.isolate(stale.region)
         stale.write(name, builders.op("expire", inSeconds=1))
-        wait_for("the expiry", lambda: "gs.expired" in types())
+        wait_for("the expiry", lambda: types()[-1].startswith("gs.expir"))
         renewing.write(name, builders.op("expire", inSeconds=3600))
         cluster.network.heal()
         wait_for("the data", lambda: stale.call("GET", "/state/" + name).json.get("state") == {"pot": 500})
@@ -345,6 +346,41 @@ class FromPrevious(unittest.TestCase):
         cluster.wait_linked()
         self.assertNotIn("gs.rollback", self.renew_beside_expiry(cluster, "match/a", old, new))
         self.assertNotIn("gs.rollback", self.renew_beside_expiry(cluster, "match/b", new, old))
+
+    def test_states_converge_beside_a_region_that_reuses_ids_early(self):
+        cluster = self.enterContext(Cluster(self.previous, network=Network(), node_type=UpgradableNode,
+                                            GS_ACK_INTERVAL="200"))
+        old, new, third = cluster
+        cluster.wait_linked()
+        new.upgrade()
+        third.upgrade()
+        cluster.wait_linked()
+        succeed(old.call("PUT", "/schema/vault", {"fields": {"/pot": {"type": "bounded_counter"}}}))
+        cluster.wait_converged()
+        gain, renewal = builders.increment("/pot", 7), builders.op("expire", inSeconds=3600)
+        late = {"idle": [], "written": [gain, builders.assign("/late", 1)], "renewed": [gain, renewal],
+                "granted": [builders.increment("/pot", 7, once="gift")],
+                "announced": [gain, builders.op("expire", inSeconds=1)]}
+        names = {f"{kind}/{name}": ops for kind in ("match", "vault") for name, ops in late.items()}
+        for name in names:
+            old.write(name, builders.increment("/pot", 500), renewal)
+        cluster.wait_converged()
+        cluster.network.isolate(old.region)
+        for name, ops in names.items():
+            old.write(name, builders.op("expire", inSeconds=1))
+            if ops:
+                new.write(name, *ops)
+        for name in names:
+            wait_for("the expiry", lambda: not old.state(name))
+            old.write(name, builders.increment("/pot", 1))
+        cluster.network.heal()
+        cluster.wait_linked()
+        assert_equal_digests(*cluster)
+        wait_for(lambda: f"equal states: {[node.states('match', 'vault') for node in cluster]}",
+                 lambda: old.states("match", "vault") == new.states("match", "vault") == third.states("match", "vault"))
+        for name in names:
+            succeed(new.call_linked("PATCH", "/state/" + name, builders.patch(gain), {"Wait": "10000"}))
+        assert_equal_digests(*cluster)
 
 
 class FromOlder(unittest.TestCase):

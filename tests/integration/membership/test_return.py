@@ -67,8 +67,8 @@ CASES: dict[str, tuple[list[Any], list[Any], list[Any], Json, list[str]]] = {
     "unset": ([[N, X]], [op("unset", "/n"), N], [N], {"n": 10, "x": 1}, []),
     "brief": ([], [X, SOON, Y], [], {}, []),
     "prolonged": ([X], [SOON, op("expire", at=None)], [], {"x": 1}, []),
-    "expired": ([[X, SOON]], [Y], [], {}, []),
-    "recreated": ([[X, SOON]], [N], [Y], {"y": 1}, [])}
+    "expired": ([[X, SOON]], [Y], [], {}, ["expire"]),
+    "recreated": ([[X, SOON]], [N], [Y], {"y": 1}, ["expire"])}
 
 
 def post(node: Node, body: Json, key: Optional[str] = None) -> str:
@@ -627,7 +627,6 @@ class Return(ReturnCase):
         self.network.isolate(self.ap.region)
         ids = {name: post(self.ap, event("case/" + name, N)) for name in reversed(expiries)}
         wait_for("the first expiry", lambda: not self.ap.state("case/seen"))
-        post(self.ap, event("case/seen", increment("/later")))
         self.write_checkpoint(None)
         self.ap.kill()
         with closing(sqlite3.connect(os.path.join(self.data, "globalstate.db"))) as database, database:
@@ -643,8 +642,8 @@ class Return(ReturnCase):
         self.reconnect()
         self.assertIn("snapshot_taken", self.ap.log())
         self.assertEqual({name: self.eu.state("case/" + name) for name in expiries},
-                         {"lasting": {"x": 1, "y": 1, "n": 5}, "unseen": {"y": 1}, "seen": {"y": 1, "later": 1}})
-        self.assert_listed([ids["unseen"]])
+                         {"lasting": {"x": 1, "y": 1, "n": 5}, "unseen": {"y": 1}, "seen": {"y": 1}})
+        self.assert_listed([ids["unseen"], ids["seen"]])
 
     def test_a_snapshot_drops_no_write_of_a_region_that_has_lost_its_disk(self) -> None:
         """Only ap-south has a write of us-east. It is independent of the writes that the suspension removes."""
@@ -678,7 +677,7 @@ class Return(ReturnCase):
         post(self.eu, event("case/a", X, op("expire", inSeconds=8)))
         self.cluster.wait_converged()
         self.network.isolate(self.ap.region)
-        post(self.ap, event("case/a", N))
+        lost = post(self.ap, event("case/a", N))
         self.ap.kill()
         self.suspend()
         wait_for_progress("the deletion", lambda: "gs.expired" in str(read(self.us, "/events/case/a")))
@@ -695,7 +694,7 @@ class Return(ReturnCase):
         self.ap.start(wait=False)
         self.wait_returned()
         assert_replicated("case/a", {"y": 1}, *self.cluster)
-        self.assert_listed([])
+        self.assert_listed([lost])
 
     def test_retention(self) -> None:
         self.return_twice_with_retention(None)

@@ -8,6 +8,7 @@ import shutil
 import sys
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor, wait
 
 from support.builders import change, op
 from support.cluster import REGIONS, Cluster, wait_for
@@ -137,7 +138,7 @@ class Together(unittest.TestCase):
 
     def test_every_write_before_the_deletion_arrives(self):
         names = ("guard", "late", "match", "version", "absent", "base", "delete", "batch", "atomic", "pair", "back",
-                 "retry", "versions", "guarded")
+                 "retry")
         self.create(*("sale/" + name for name in names))
         read = {name: self.call(US, "GET", "/state/sale/" + name) for name in names}
         self.patch(US, "sale/retry", BID, Idempotency_Key="once")
@@ -148,29 +149,28 @@ class Together(unittest.TestCase):
             self.patch(US, "sale/late", EXPIRE, status=422)
             self.patch(US, "sale/match", BID, status=412, If_Match=read["match"].headers["etag"])
             self.call(US, "PATCH", "/state/sale/version", {"ops": [BID], "expectedVersion": 1}, 409)
-            self.call(US, "PUT", "/state/sale/absent", {"new": 1}, 201, If_None_Match="*")
             self.call(US, "PUT", "/state/sale/base", {**read["base"].json["state"], "bids": 11}, 409,
                       Base_Version=read["base"].headers["etag"])
             self.call(US, "DELETE", "/state/sale/delete", status=404)
             self.patch(US, "sale/retry", BID, status=204, Idempotency_Key="once")
             named = {"eventType": "bid"}
-            self.call(US, "POST", "/events", {"events": [{**named, **change("sale/batch", BID)}] * 2}, 201)
-            self.call(US, "POST", "/events", {"atomic": True, "events": [
-                {**named, **change("sale/atomic", op("require", "/open", exists=False), BID)},
-                {**named, **change("sale/atomic", op("require", "/bids", equals=1), BID)}]}, 201)
             self.call(US, "POST", "/events", {**named, "changes": [
                 change("sale/other", BID), change("sale/pair", OPEN, BID)]}, 422)
-            for name, first, atomic in ("versions", BID, False), ("guarded", op("require", "/x", exists=False), True):
-                stale = self.call(US, "PATCH", "/state/sale/" + name, {"ops": [BID], "expectedVersion": 0}, 409)
-                version = stale.json["currentVersion"]
-                self.call(US, "POST", "/events", {"atomic": atomic, "events": [
-                    {**named, **change("sale/" + name, first, expectedVersion=version)},
-                    {**named, **change("sale/" + name, BID, expectedVersion=version + 1)}]}, 201)
-            self.call(US, "POST", "/state/sale/back/rollback", {"toVersion": 1}, 201)
+            self.call(US, "PUT", "/state/sale/absent", {"new": 1}, 503, If_None_Match="*")
+            valid = (("PUT", "/state/sale/absent", {"new": 1}, {"If-None-Match": "*"}),
+                     ("POST", "/events", {"events": [{**named, **change("sale/batch", BID)}] * 2}, {}),
+                     ("POST", "/events", {"atomic": True, "events": [
+                         {**named, **change("sale/atomic", op("require", "/open", exists=False), BID)},
+                         {**named, **change("sale/atomic", op("require", "/bids", equals=1), BID)}]}, {}),
+                     ("POST", "/state/sale/back/rollback", {"toVersion": 1}, {}))
+            pool = self.enterContext(ThreadPoolExecutor(len(valid)))
+            waiting = [pool.submit(self.cluster[US].call, *request, {**headers, "Wait": "10000"})
+                       for *request, headers in valid]
+            self.assertEqual(wait(waiting, 0.5).done, set())
         finally:
             self.network.heal()
+        self.assertEqual([each.result().status for each in waiting], [201] * len(valid))
         self.assert_ends_as("sale", {"absent": {"new": 1}, "batch": {"bids": 2}, "atomic": {"bids": 2},
-                                     "versions": {"bids": 2}, "guarded": {"bids": 1},
                                      "back": read["back"].json["state"]})
 
     def test_batches_and_aggregates_that_need_several_commits(self):
@@ -189,11 +189,12 @@ class Together(unittest.TestCase):
         try:
             fill(US, "u")
             self.pass_the_expiry()
-            bids = [{"eventType": "bid", **change(name, BID)} for name in ("many/large", *names)]
-            self.call(US, "POST", "/events", {"events": [bids[1], bids[0], *bids[2:500]]}, 201)
-            self.call(US, "POST", "/events", {"atomic": True, "events": bids[500:]}, 201)
         finally:
             self.network.heal()
+        self.cluster.wait_linked()
+        bids = [{"eventType": "bid", **change(name, BID)} for name in ("many/large", *names)]
+        self.call(US, "POST", "/events", {"events": [bids[1], bids[0], *bids[2:500]]}, 201, Wait="10000")
+        self.call(US, "POST", "/events", {"atomic": True, "events": bids[500:]}, 201, Wait="10000")
         self.assert_ends_as("many", {name[5:]: {"bids": 1} for name in ("many/large", *names)})
 
     def test_writes_of_a_region_that_is_down_at_the_expiry(self):
@@ -214,7 +215,7 @@ class Together(unittest.TestCase):
                 self.assertEqual(len(socket.receive()["snapshot"]["items"]), 1)
                 self.pass_the_expiry()
                 self.assertIs(socket.receive(30)["change"].get("deleted"), True)
-            self.patch(EU, "cart/again", BID)
+            self.patch(EU, "cart/again", BID, status=503)
             for name in ("unaware", "longer"):
                 self.patch(EU, "cart/" + name, OPEN, status=422)
         finally:
@@ -222,13 +223,14 @@ class Together(unittest.TestCase):
             if not self.cluster[US].alive():
                 self.cluster[US].start()
         wait_for("the postponement", lambda: self.cluster[EU].state("cart/longer") == longer)
+        self.patch(EU, "cart/again", BID, Wait="10000")
         self.patch(EU, "cart/longer", op("expire", at=None))
         self.assert_ends_as("cart", {"again": {"bids": 1}, "longer": longer})
 
     def test_a_postponement_beside_a_deletion_keeps_the_data(self):
         later, never = op("expire", inSeconds=86400), op("expire", at=None)
         kept = ("only", "never", "busy", "both", "gold")
-        self.create(*("pot/" + name for name in (*kept, "again", "again-deleted", "imported", "deleted", "ended")))
+        self.create(*("pot/" + name for name in (*kept, "deleted", "ended")))
         self.patch(EU, "pot/gold", op("create", "/gold", type="bounded_counter", initial=1))
         self.cluster.wait_converged()
         for region, amount in ((US, 20), (AP, 300)):
@@ -237,7 +239,7 @@ class Together(unittest.TestCase):
         self.network.cut_all()
         try:
             self.patch(US, "pot/busy", *EVERY_TYPE, op("unset", "/open"))
-            for name in ("only", "busy", "both", "gold", "again", "again-deleted", "imported", "deleted"):
+            for name in ("only", "busy", "both", "gold", "deleted"):
                 self.patch(US, "pot/" + name, later)
             self.patch(US, "pot/never", never)
             self.patch(US, "pot/ended", BID, op("expire", inSeconds=TTL + 1))
@@ -247,14 +249,10 @@ class Together(unittest.TestCase):
             self.patch(US, "pot/busy", BID, later)
             expected = {name: self.cluster[US].state("pot/" + name) for name in kept}
             for name in kept:
-                wait_for("the deletion", lambda: "gs.expired" in self.event_types(EU, "pot/" + name))
-            for name in ("again", "again-deleted"):
-                self.patch(AP, "pot/" + name, op("set", "/open", value="new"))
-            self.call(AP, "DELETE", "/state/pot/again-deleted", status=204)
-            self.call(AP, "POST", "/events", {"eventType": "gs.import", **change("pot/imported", BID)}, 201)
+                wait_for("the announcement", lambda: "gs.expiry.announced" in self.event_types(EU, "pot/" + name))
             times = {name: self.call(AP if name == "both" else US, "GET", "/state/pot/" + name).json.get("expiresAt")
                      for name in kept}
-            self.network.link(EU, US).is_cut = False  # The new aggregates arrive last.
+            self.network.link(EU, US).is_cut = False
             wait_for("the postponement", lambda: self.cluster[EU].state("pot/busy"))
             self.cluster[EU].kill()
             self.cluster[EU].start()
@@ -263,11 +261,10 @@ class Together(unittest.TestCase):
         for node in self.cluster:
             wait_for(lambda: f"the data: {[node.state('pot/' + name) for name in kept]}",
                      lambda: all(node.state("pot/" + name) == expected[name] for name in kept), 60)
-        for name in (*kept, "again", "imported"):
-            self.assertEqual(self.call(AP, "GET", "/state/pot/" + name).json.get("expiresAt"), times.get(name), name)
+        for name in kept:
+            self.assertEqual(self.call(AP, "GET", "/state/pot/" + name).json.get("expiresAt"), times[name], name)
             self.patch(EU, "pot/" + name, never)
-        self.assertNotIn("gs.rollback", self.event_types(EU, "pot/imported"))
-        self.assert_ends_as("pot", {**expected, "again": {"open": "new"}, "imported": {"bids": 1}})
+        self.assert_ends_as("pot", expected)
 
     def test_a_concurrent_increment_leaves_the_new_counter(self):
         gold = op("create", "/gold", type="bounded_counter", initial=100)
@@ -277,9 +274,10 @@ class Together(unittest.TestCase):
         try:
             self.patch(US, "bank/a", op("increment", "/gold", by=5))
             self.pass_the_expiry()
-            self.assertEqual(self.patch(EU, "bank/a", gold).json["state"], {"gold": 100})
         finally:
             self.network.heal()
+        self.cluster.wait_linked()
+        self.assertEqual(self.patch(EU, "bank/a", gold, Wait="10000").json["state"], {"gold": 100})
         self.assert_ends_as("bank", {"a": {"gold": 100}})
 
     def event_types(self, region, name):
@@ -292,13 +290,8 @@ class Together(unittest.TestCase):
             self.patch(region, "purse/a", op("increment", "/bag/gold", by=20))
         self.patch(EU, "purse/a", EXPIRE)
         self.cluster.wait_converged()
-        # Only one clock moves first, because another region deletes too if it lacks the deletion two seconds later.
-        self.cluster[EU].set_clock(Together.offset + JUMP)
-        try:
-            wait_for("the deletion", lambda: "gs.expired" in self.event_types(EU, "purse/a"))
-            self.cluster.wait_converged()
-        finally:
-            self.pass_the_expiry()
+        self.pass_the_expiry()
+        wait_for("the deletion", lambda: "gs.expired" in self.event_types(EU, "purse/a"))
         self.assert_ends_as("purse", {})
         self.assertEqual(self.event_types(EU, "purse/a").count("gs.expired"), 1)
 
@@ -327,7 +320,7 @@ class Together(unittest.TestCase):
             self.call(US, "POST", "/events", {"atomic": True, "events": [absent, absent]}, 201, Wait="0")
             self.call(US, "GET", "/state/wallet/gone", status=404)
             self.call(US, "DELETE", "/state/wallet/gone", status=404, Wait="0")
-            self.call(US, "PUT", "/state/wallet/cut", {"new": 1}, 409, If_None_Match="*", Wait="0")
+            self.call(US, "PUT", "/state/wallet/cut", {"new": 1}, 503, If_None_Match="*", Wait="0")
         finally:
             self.network.heal()
         self.cluster.wait_linked()
@@ -344,7 +337,6 @@ class StagedLaunch(unittest.TestCase):
         cluster.start(eu, us)
         for node in eu, us:
             node.write("hello/" + node.region, BID)
-        self.assertEqual(eu.call("PUT", "/schema/sure", {"expiry": "confirmed"}).status, 200)
         cluster.wait_converged()
 
         def await_history(name, *expected):
@@ -352,16 +344,14 @@ class StagedLaunch(unittest.TestCase):
                 return [item["eventType"] for item in us.call("GET", "/events/" + name).json["events"]][1:]
             wait_for(types, lambda: types() == list(expected))
 
-        for name in ("lot/left", "sure/left", "lot/reused", "sure/reused"):
+        for name in ("lot/left", "lot/reused"):
             eu.write(name, op("increment", "/bids", by=10), op("expire", inSeconds=1))
-        for name in ("lot/reused", "sure/reused"):
-            wait_for("the expiry", lambda: not eu.state(name))
-            self.assertEqual(eu.write(name, BID, headers={"Wait": "10000"}).json["state"], {"bids": 1})
-        await_history("lot/left", "gs.expired", "gs.expiry.deleted")
-        await_history("sure/left", "gs.expiry.announced", "gs.expired")
+        wait_for("the expiry", lambda: not eu.state("lot/reused"))
+        self.assertEqual(eu.write("lot/reused", BID, headers={"Wait": "10000"}).json["state"], {"bids": 1})
+        await_history("lot/left", "gs.expiry.announced", "gs.expired")
         ap.start()
         cluster.wait_converged()
-        self.assertEqual(ap.states("lot", "sure"), eu.states("lot", "sure"))
+        self.assertEqual(ap.states("lot"), eu.states("lot"))
 
 
 class OldRights(unittest.TestCase):
@@ -382,16 +372,16 @@ class OldRights(unittest.TestCase):
         self.assertLess(eu.call("DELETE", "/state/purse/deleted", None, {"Wait": "0"}).status, 300)
         eu.write("purse/expired", op("expire", inSeconds=1))
         wait_for("the expiry", lambda: eu.call("GET", "/state/purse/expired").status == 404)
-        wait_for("the rejection", lambda: self.create(eu).status == 409)
+        wait_for("the rejection", lambda: self.create(eu).status == 503)
 
     def create(self, node):
         return node.patch("purse/expired", op("create", "/gold", type="bounded_counter", initial=100),
                           headers={"Wait": "0"})
 
-    def assert_blocked(self, node):
+    def assert_blocked(self, node, code):
         items = node.call("GET", "/state/purse").json["items"]
         self.assertEqual([(item["aggregateId"], item["state"]) for item in items], [("deleted", {"gold": 5})])
-        self.assertEqual(self.create(node).json.get("code"), "insufficient_rights")
+        self.assertEqual(self.create(node).json.get("code"), code)
         self.assertEqual(node.call("GET", "/state/purse/expired").status, 404)
 
     def assert_created(self, node):
@@ -401,12 +391,11 @@ class OldRights(unittest.TestCase):
 
     def test_a_restart_or_a_snapshot_lets_no_old_rights_in(self):
         self.start(REGIONS)
-        self.restart_and_take_a_snapshot()
+        self.restart_and_take_a_snapshot("overloaded")
 
     def test_the_rights_that_a_deletion_leaves_stay_hidden(self):
         """The new incarnation of us-east acknowledges the expiry, but cannot discard the rights yet."""
         eu, us = self.lose_the_disk(REGIONS)
-        wait_for("the deletion", lambda: b"gs.expiry.deleted" in eu.call("GET", "/events/purse/expired").body)
         us.stop()
         # The second event leaves the purse hidden, so the rehearsal of the batch must already reject the third one.
         events = [{"eventType": "played", **change(name, one)} for name, one in (
@@ -415,25 +404,25 @@ class OldRights(unittest.TestCase):
         self.assertEqual(eu.call("POST", "/events", {"atomic": True, "events": events}, {"Wait": "0"}).status, 422)
         self.assertEqual(eu.call("GET", "/state/hello/half").status, 404)
         us.extra["GS_CLOSE_AFTER"] = "200"
-        self.restart_and_take_a_snapshot()
+        self.restart_and_take_a_snapshot("insufficient_rights")
 
-    def restart_and_take_a_snapshot(self):
+    def restart_and_take_a_snapshot(self, code):
         eu, us, ap = self.cluster
         ap.kill()
         eu.stop()
         eu.start()
-        self.assert_blocked(eu)
+        self.assert_blocked(eu, code)
         bids = {"events": [{"eventType": "bid", **change("hello/all", BID)}] * 1000}
         for _ in range(3):  # a snapshot must be smaller than the log
             self.assertEqual(eu.call("POST", "/events", bids).status, 201)
         shutil.rmtree(os.path.join(ap.directory, "data"))
         ap.start()
         wait_for("the snapshot", lambda: "snapshot_taken" in ap.log() and ap.ready())
-        self.assert_blocked(ap)
+        self.assert_blocked(ap, code)
         for end in (ap.kill, ap.stop):
             end()
             ap.start()
-            self.assert_blocked(ap)
+            self.assert_blocked(ap, code)
         us.start()
         self.assert_created(ap)
 
@@ -447,7 +436,8 @@ class OldRights(unittest.TestCase):
         del us.extra["GS_START_WAIT"]
         us.write("hello/again", BID)
         self.cluster.wait_converged()
-        self.assert_blocked(eu)
+        wait_for("the deletion", lambda: b"gs.expired" in eu.call("GET", "/events/purse/expired").body)
+        self.assert_blocked(eu, "insufficient_rights")
         return eu, us
 
     def restart(self, node, close_after):

@@ -1,20 +1,25 @@
 """What listeners, workers, past states and SQL show of an announced expiry, of its deletion, and of a revival.
 
-usage: test_revival.py GLOBALSTATE
+usage: test_revival.py GLOBALSTATE [TEST...]
+
+Release08 builds that release below the folder RELEASES_BUILD.
 """
 import json
+import os
 import shutil
 import sys
 import time
 import unittest
+from pathlib import Path
 
 from support.builders import assign, event, increment, op
-from support.cluster import REGIONS, Cluster, assert_replicated, wait_for, wait_replicated
+from support.cluster import REGIONS, Cluster, MixedNode, assert_replicated, wait_for, wait_replicated
 from support.forwarder import Network
 from support.http_client import Connection, token
 from support.players import listen, player, put_schema, receive_until, succeed
 from support.postgres import Postgres
 from support.redis import Redis
+from support.releases import BY_VERSION
 from support.websocket import WebSocket
 
 PROGRAM = sys.argv.pop(1)
@@ -22,6 +27,7 @@ EU, US, AP = REGIONS
 SCHEMA = {"fields": {"/host": {"type": "register", "index": True}}, "access": {"read": ["/host"]}}
 STATE, RENEWED = {"host": "ada", "turn": 1}, {"host": "ada", "turn": 3}
 UNSET, RENEW = op("unset", ""), op("expire", inSeconds=3600)
+ANNOUNCED = "gs.expiry.announced"
 MODES = {"state": {}, "changes": {"content": "changes"}, "none": {"content": "none"},
          "versions": {"content": "versions"}, "fields": {"fields": ["/host"]}}
 
@@ -44,48 +50,10 @@ def create(node, name, *ops):
     node.write(name, assign("/host", "ada"), increment("/turn"), *ops)
 
 
-def expire(node, name, event_type="gs.expired"):
+def expire(node, name, event_type=ANNOUNCED):
     """The time has passed already, so no case depends on the machine's speed."""
     node.write(name, op("expire", at=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())))
     wait_event(node, name, event_type)
-
-
-def next_second():
-    """Waits for a new second, and returns it. Without an argument, gmtime reads a coarse clock that lags behind."""
-    time.sleep(1 - time.time() % 1)
-    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time()))
-
-
-def announce(node, name, at=None):
-    """Like `expire` for an id that may have expired before. Returns the id of the gs.expired event."""
-    version = node.write(name, op("expire", at=at or next_second())).json["version"]
-    return wait_for("the announcement", lambda: [
-        one for one in get(node, "/events/" + name)["events"] if one["version"] > version], 30)[0]["eventId"]
-
-
-def past_of(node, name, event_id):
-    [version] = [one["version"] for one in get(node, "/events/" + name)["events"] if one["eventId"] == event_id]
-    return f"/state/{name}?atVersion={version}"
-
-
-def final_state(node, name, report):
-    path = past_of(node, name, report)
-    wait_for("the final state", lambda: get(node, path).get("expired", {}).get("final", True), 30)
-    return get(node, path).get("expired", {}).get("state")
-
-
-def drain(node, subscription):
-    """The ids of all waiting events. A `take` can be empty before it has examined them all."""
-    path, ids = "/subscriptions/" + subscription, set()
-
-    def is_drained():
-        taken = succeed(node.call("POST", path + "/take", {"limit": 100})).json
-        if taken["events"]:
-            ids.update(one["eventId"] for one in taken["events"])
-            succeed(node.call("POST", path + "/done", {"lease": taken["lease"]}))
-        return not taken["events"] and get(node, path)["lag"]["events"] == 0
-    wait_for("an empty queue", is_drained, 30)
-    return ids
 
 
 def renew(node, name):
@@ -162,7 +130,6 @@ class TwoRegions(unittest.TestCase):
         cls.cluster.wait_linked()
         cls.cluster.wait_converged()
         put_schema(cls.eu, "match", SCHEMA)
-        put_schema(cls.eu, "auction", {**SCHEMA, "expiry": "confirmed"})
 
     def setUp(self):
         self.heal()
@@ -221,20 +188,20 @@ class TwoRegions(unittest.TestCase):
         self.create_and_cut(name)
         listeners, stream = self.listeners(self.eu, name), self.stream(name)
         start = listeners["state"].cursor
-        workers = self.worker("all"), self.worker("expired", eventTypes=["gs.expired"])
+        workers = self.worker("all"), self.worker("announced", eventTypes=[ANNOUNCED])
         expire(self.eu, name)
         self.assert_deleted(listeners)
         self.assertEqual(get(self.eu, f"/state/{name}?atVersion=3&fields=/host&outline=1")["expired"],
                          {"state": {"host": "ada"}, "sizes": {}, "final": False})
         self.us.write(name, assign("/host", "late"))
         self.heal()
-        wait_event(self.eu, name, "gs.expiry.deleted")
-        for mode, listener in listeners.items():
-            self.assertEqual(listener.changes(), [], mode)
-        listeners["behind"] = Listener(self, self.eu, name, since=start, show=["/host"])
-        self.assertEqual([one["events"][-1]["eventType"] for one in listeners["behind"].changes()], ["gs.expired"])
-        deletions = ["gs.expired", "gs.expiry.deleted"]  # the second one deletes the late write
-        self.assertEqual([take() for take in workers], [deletions, ["gs.expired"]])
+        wait_event(self.eu, name, "gs.expired")
+        self.assert_deleted(listeners)
+        behind = Listener(self, self.eu, name, since=start, show=["/host"])
+        self.assertEqual([one["events"][-1]["eventType"] for one in behind.changes()], ["gs.expired"])
+        deletions = ["gs.expired"]
+        self.cluster.wait_converged()
+        self.assertEqual([wait_for("a delivery", take) for take in workers], [deletions, [ANNOUNCED]])
         self.assert_published(name, deletions, {})
         self.assertEqual([get(self.eu, f"/state/{name}?atVersion={at}").get("expired") for at in (2, 3, 4, 5)],
                          [None] + [{"state": {"host": "late", "turn": 1}, "final": True}] * 3)
@@ -244,14 +211,12 @@ class TwoRegions(unittest.TestCase):
         self.assertEqual([one["eventType"] for one in feed], deletions)
 
         again = {"host": "ada", "again": True}
-        self.assertEqual(succeed(self.eu.call("PUT", "/state/" + name, again, headers={"Base-Version": "3"}))
+        self.assertEqual(succeed(self.eu.call("PUT", "/state/" + name, again, headers={"Base-Version": "5"}))
                          .json["state"], again)
         for mode, listener in listeners.items():
             changes = listener.changes()
             self.assertEqual([(one.get("deleted"), len(one["events"])) for one in changes], [(None, 1)], mode)
         self.assertEqual(stream.read_stream(lambda data: b"again" in data).count(b"data: null"), 1)
-        counts = wait_for("analytics", lambda: "state.put" in (text := str(get(self.eu, "/analytics/events"))) and text)
-        self.assertNotIn("gs.expiry.deleted", counts)
 
     def test_a_renewal_revives(self):
         name = "match/revived"
@@ -275,7 +240,7 @@ class TwoRegions(unittest.TestCase):
             self.assertEqual([(one.get("deleted"), one.get("state"), one.get("ops")) for one in listener.changes()],
                              [(None, None if mode in ("none", "versions") else RENEWED, None)], mode)
         self.assertEqual(stream.read_stream(lambda data: b'"turn":3' in data).count(b"data: null"), 1)
-        for messages in [one.changes() for one in renewing.values()] + [receive_until(ada, ["gs.expired"])]:
+        for messages in [one.changes() for one in renewing.values()] + [receive_until(ada, [ANNOUNCED])]:
             self.assertNotRegex(json.dumps(messages), "deleted|unset")
         for node, cursor in moves:  # the other region has the announcement and the renewal in the opposite order
             for mode in ("state", "changes", "fields"):
@@ -284,154 +249,49 @@ class TwoRegions(unittest.TestCase):
         for node, states in ((self.eu, [{}, {}, {}, RENEWED]), (self.us, [RENEWED] * 4)):
             self.assertEqual([get(node, f"/state/{name}?atVersion={at}")["state"] for at in (3, 4, 5, 6)], states)
         self.assertNotIn("expired", get(self.eu, f"/state/{name}?atVersion=3"))
-        self.assert_published(name, ["gs.expired"], RENEWED)
+        self.assert_published(name, [], RENEWED)
         for node in self.cluster:  # A history shows only what each event itself did.
             self.assertEqual([one["ops"] for one in get(node, "/events/" + name)["events"]
                               if any(each.get("path") == "" for each in one["ops"])], [[UNSET]])
-
-    def test_a_reused_id_updates_the_renewing_region(self):
-        name = "match/reused"
-        self.create_and_cut(name)
-        hiding, renewing = self.listeners(self.eu, name), self.listeners(self.us, name)
-        expire(self.eu, name)
-        self.assert_deleted(hiding)
-        self.us.write(name, RENEW)
-        self.eu.write(name, assign("/host", "bob"))
-        self.assertEqual([one["ops"] for one in hiding["changes"].changes()], [[assign("/host", "bob")]])
-        self.heal()
-        assert_replicated(name, {"host": "bob"}, *self.cluster)
-        self.assertEqual(renewing["state"].changes()[-1]["state"], {"host": "bob"})
-        self.assertEqual([one["ops"] for one in renewing["changes"].changes() if "deleted" in one], [[UNSET]])
-        self.assertNotRegex(json.dumps(hiding["changes"].changes()), '"deleted"|unset')
-        self.assert_published(name, ["gs.expired"], {"host": "bob"})
 
     def test_a_worker_gets_only_true_expiries(self):
         """One worker has failed on the announcement before the renewal arrives, and the others read it afterward."""
         name = "match/void"
         self.create_and_cut(name)
-        workers = [(self.eu, "retries"), (self.eu, "copies"), (self.us, "refunds")]
-        for node, worker in workers:
-            only = {} if worker == "copies" else {"eventTypes": ["gs.expired"]}
-            succeed(node.call("PUT", "/subscriptions/" + worker, {"from": "now", "types": ["match"], "storedIn": 1, **only}))
+        workers = {(self.eu, "notices"): {"eventTypes": [ANNOUNCED], "storedIn": 1}, (self.eu, "copies"): {},
+                   (self.us, "refunds"): {"eventTypes": ["gs.expired"]}}
+        for (node, worker), settings in workers.items():
+            succeed(node.call("PUT", "/subscriptions/" + worker, {"from": "now", "types": ["match"], **settings}))
         expire(self.eu, name)
-        self.assertEqual(len(self.take(self.eu, "retries", failed=["gs.expired"])), 1)
+        self.assertEqual(len(self.take(self.eu, "notices", failed=[ANNOUNCED])), 1)
         renew(self.us, name)
         self.heal()
         assert_replicated(name, RENEWED, *self.cluster)
         copied = self.take(self.eu, "copies")
-        self.assertEqual(([one for one in copied if one["eventType"] == "gs.expired"], replay(copied)), ([], RENEWED))
+        self.assertEqual(([one for one in copied if one["eventType"].startswith("gs.")], replay(copied)),
+                         ([], {"turn": 2}))
         for node, worker in workers:
             wait_for("an empty queue", lambda: self.assertEqual(self.take(node, worker), []) or
                      get(node, "/subscriptions/" + worker)["lag"]["events"] == 0)
 
         expire(self.us, name)
-        wait_event(self.eu, name, "gs.expiry.deleted")
-        self.assertEqual([[one["eventType"] for one in self.take(node, worker) if one["eventType"].startswith("gs.")]
-                          for node, worker in workers], [["gs.expired"]] * 3)
+        wait_event(self.eu, name, "gs.expired")
+        self.assertEqual([wait_for("a delivery", lambda: [
+            one["eventType"] for one in self.take(node, worker) if one["eventType"].startswith("gs.")])
+            for node, worker in workers], [[ANNOUNCED], ["gs.expired"], ["gs.expired"]])
 
-    def test_a_reuse_makes_a_void_expiry_true(self):
-        """The announcement is void when it reaches US, and the reuse follows it."""
-        name = "match/reinstated"
-        self.create_and_cut(name)
-        succeed(self.us.call("PUT", "/subscriptions/late", {"from": "now", "eventTypes": ["gs.expired"], "storedIn": 1}))
-        expire(self.eu, name)
-        renew(self.us, name)
-        self.eu.write(name, assign("/host", "bob"))
-        self.heal()
-        assert_replicated(name, {"host": "bob"}, *self.cluster)
-        [report] = self.take(self.us, "late")
-        self.assertEqual(get(self.us, f"/state/{name}?atVersion={report['version']}")["expired"],
-                         {"state": RENEWED, "final": True})
-        self.assertEqual(self.take(self.us, "late"), [])
-        self.assertEqual(replay(feed_of(self.eu, name)), {"host": "bob"})
-
-    def check_successor(self, name, write_late, added=None):
-        """EU reuses the id, and announces the successor's expiry, before it receives the writes of US."""
-        self.create_and_cut(name)
-        worker = name.split("/")[1]
-        self.worker(worker, eventTypes=["gs.expired"])
-        expire(self.eu, name)
-        self.eu.write(name, assign("/host", "bob"), increment("/turn", 5))
-        report = announce(self.eu, name)
-        write_late()
-        self.heal()
-        for node in self.cluster:
-            self.assertEqual(final_state(node, name, report), {"host": "bob", "turn": 5, **(added or {})}, node.region)
-            for one in get(node, "/events/" + name)["events"]:  # Some of these versions have a void outcome.
-                get(node, f"/state/{name}?atVersion={one['version']}&fields=/host")
-        self.assertIn(report, drain(self.eu, worker))
-
-    def test_the_final_state_of_a_successor_has_no_late_writes(self):
-        name = "match/successor"
-        self.check_successor(name, lambda: (self.us.write(name, assign("/host", "late")),
-                                            self.us.write(name, increment("/turn"))))
-
-    def test_the_final_state_of_a_successor_outlasts_a_late_renewal(self):
-        self.check_successor("match/outlasts", lambda: renew(self.us, "match/outlasts"))
-
-    def test_the_final_state_of_a_successor_outlasts_a_late_announcement(self):
-        name = "match/repeated"
-        self.check_successor(name, lambda: (renew(self.us, name), announce(self.us, name)))
-
-    def test_the_final_state_of_a_successor_has_no_late_writes_that_are_removed_in_parts(self):
-        self.check_successor("match/many", lambda: fill(self.us, "match/many"))
-
-    def test_the_final_state_of_a_successor_has_no_late_grant(self):
-        name = "vault/granted"
-        put_schema(self.eu, "vault", {"fields": {"/turn": {"type": "bounded_counter"}}})
-        self.check_successor(name, lambda: self.us.write(name, increment("/turn", 7), once="gift"))
-
-    def test_the_final_state_has_both_successors_that_merge(self):
-        name = "match/merged"
-        self.check_successor(name, lambda: (announce(self.us, name), self.us.write(name, assign("/guest", "cy"))),
-                             {"guest": "cy"})
-
-    def test_a_reuse_ends_an_aggregate_of_which_it_removes_nothing(self):
-        """After a DELETE, US cannot tell that its overwritten state is the old aggregate, and leaves it to EU."""
-        name = "match/overwritten"
-        self.eu.write(name, assign("/host", "first"))
-        succeed(self.eu.call("DELETE", "/state/" + name))
-        self.eu.write(name, assign("/host", "ada"))
-        self.cluster.wait_converged()
-        self.network.cut_all()
-        announce(self.eu, name)
-        self.us.write(name, assign("/host", "late"))
-        report = announce(self.us, name)
-        self.eu.write(name, assign("/host", "bob"))
-        self.heal()
-        assert_replicated(name, {"host": "bob"}, *self.cluster)
-        self.assertEqual(final_state(self.us, name, report), {"host": "late"})
-
-    def test_a_report_of_an_overridden_time_has_the_final_state(self):
+    def test_two_announcements_have_one_deletion(self):
         name = "match/twice"
         self.create_and_cut(name)
-        first, second = (announce(node, name) for node in self.cluster)
+        for node in self.cluster:
+            expire(node, name)
         self.heal()
-        self.assertEqual([final_state(self.us, name, report) for report in (first, second)], [STATE] * 2)
-
-    def test_a_late_report_does_not_show_the_successor(self):
-        """The successor is visible in the first case, and hidden in the second. Both regions reuse the id."""
-        for name, expires in (("match/visible", False), ("match/hidden", True)):
-            self.create_and_cut(name)
-            announce(self.eu, name)
-            self.eu.write(name, assign("/host", "bob"))
-            late = announce(self.us, name)
-            if expires:
-                announce(self.eu, name)
-            self.us.write(name, assign("/guest", "cy"))
-            self.heal()
-            self.assertNotIn("expired", get(self.eu, past_of(self.eu, name, late)), name)
-
-    def test_a_late_report_of_the_successors_time_is_a_duplicate(self):
-        """An announcement identifies an expiry by its time (include/globalstate/expiry.h)."""
-        name = "match/same-time"
-        self.create_and_cut(name)
-        announce(self.eu, name)
-        self.eu.write(name, assign("/host", "bob"))
-        at = next_second()
-        reports = [announce(node, name, at) for node in self.cluster]
-        self.heal()
-        self.assertEqual([final_state(self.eu, name, report) for report in reports], [{"host": "bob"}] * 2)
+        wait_event(self.eu, name, "gs.expired")
+        self.cluster.wait_converged()
+        self.assert_published(name, ["gs.expired"], {})
+        self.assertEqual([get(self.us, f"/state/{name}?atVersion={one['version']}")["expired"]
+                          for one in get(self.us, "/events/" + name)["events"] if one["eventType"].startswith("gs.")],
+                         [{"state": STATE, "final": True}] * 3)
 
     def test_an_event_without_an_effect_hides_no_revival(self):
         name = "match/left"
@@ -441,50 +301,28 @@ class TwoRegions(unittest.TestCase):
         renew(self.us, name)
         self.heal()
         assert_replicated(name, RENEWED, *self.cluster)
-        self.assert_published(name, ["gs.expired"], RENEWED)
+        self.assert_published(name, [], RENEWED)
 
-    def test_a_rollback_revives(self):
+    def test_a_rollback_revives_only_after_the_deletion(self):
         name = "match/undone"
         self.create_and_cut(name)
         expire(self.eu, name)
-        announcement = get(self.eu, "/events/" + name)["events"][-1]["eventId"]
-        succeed(self.eu.call("POST", f"/state/{name}/rollback", {"events": [announcement]}))
+        undo = {"events": [get(self.eu, "/events/" + name)["events"][-1]["eventId"]]}
+        self.assertEqual(self.eu.call("POST", f"/state/{name}/rollback", undo).json.get("code"), "overloaded")
         self.heal()
+        wait_event(self.eu, name, "gs.expired")
+        succeed(self.eu.call("POST", f"/state/{name}/rollback", undo))
         assert_replicated(name, STATE, *self.cluster)
         self.assert_published(name, ["gs.expired"], STATE)
 
-    def test_a_large_state_is_not_published(self):
-        name = "match/large"
-        for i in range(5):
-            self.eu.write(name, assign(f"/part{i}", "x" * 900000))
-        self.create_and_cut(name)
+    def test_an_erasure_removes_the_final_state(self):
+        name = "match/erased"
+        create(self.eu, name)
         expire(self.eu, name)
-        self.us.write(name, RENEW)
-        self.heal()
-        renewal = feed_of(self.eu, name)[-1]
-        self.assertEqual(([one["op"] for one in renewal["ops"]], renewal["stateOmitted"]), (["expire"], True))
-
-    def test_a_confirmed_expiry_is_never_false(self):
-        create(self.eu, "auction/ends")
-        self.create_and_cut("auction/stays")
-        listeners = self.listeners(self.eu, "auction/ends")
-        take = self.worker("payout", eventTypes=["gs.expired"])
-        for name in ("auction/ends", "auction/stays"):
-            expire(self.eu, name, "gs.expiry.announced")
-        self.assert_deleted(listeners)
-        self.assertEqual(take(), [])
-        renew(self.us, "auction/stays")
-        self.us.write("auction/ends", assign("/host", "winner"))
-        self.heal()
-        wait_event(self.eu, "auction/ends", "gs.expired")
-        self.assert_deleted(listeners)
-        self.assertEqual(take(), ["gs.expired"])
-        assert_replicated("auction/stays", RENEWED, *self.cluster)
-        self.assert_published("auction/stays", [], RENEWED)
-        self.assertEqual(get(self.eu, "/state/auction/ends?atVersion=5")["expired"],
-                         {"state": {"host": "winner", "turn": 1}, "final": True})
-        succeed(self.eu.call("POST", "/state/auction/ends/erase", {"reason": "requested"}))
-        self.assertEqual(self.eu.call("GET", "/state/auction/ends?atVersion=5").status, 410)
+        wait_event(self.eu, name, "gs.expired")
+        self.assertEqual(get(self.eu, f"/state/{name}?atVersion=4")["expired"], {"state": STATE, "final": True})
+        succeed(self.eu.call("POST", f"/state/{name}/erase", {"reason": "requested"}))
+        self.assertEqual(self.eu.call("GET", f"/state/{name}?atVersion=4").status, 410)
 
     def test_past_states_show_an_announcement_like_its_deletion(self):
         name = "match/ladder"
@@ -502,7 +340,7 @@ class TwoRegions(unittest.TestCase):
         expected = [(200, True, False), (200, False, False), (404, False, False)], [{}, False, {}, None]
         self.assertEqual(read(), expected)
         self.heal()
-        wait_event(self.eu, name, "gs.expiry.deleted")
+        wait_event(self.eu, name, "gs.expired")
         self.assertEqual(read(), expected)
 
     def test_a_player_loses_access_at_the_announcement(self):
@@ -542,28 +380,36 @@ class OneRegion(unittest.TestCase):
             self.assertTrue(found == {"state": state, "final": True}, version)
 
 
-class ThreeRegions(unittest.TestCase):
-    def test_a_renewal_voids_an_announcement_after_a_late_write_was_removed(self):
-        name, network = "match/m", Network()
-        cluster = self.enterContext(Cluster(PROGRAM, network=network))
+class Release08(unittest.TestCase):
+    """EU runs 0.8, whose announcement is a gs.expired that US publishes as a deletion. AP renews."""
+
+    def test_copies_follow_an_announcement_that_is_not_confirmed(self):
+        cluster = self.enterContext(Cluster(PROGRAM, network=Network(), start=False, node_type=MixedNode))
         eu, us, ap = cluster
+        eu.program = str(BY_VERSION["0.8.0"].program(Path(os.environ["RELEASES_BUILD"])))
+        cluster.start()
         cluster.wait_linked()
-        create(eu, name)
+        names = ended, revived, large = "match/ended", "match/revived", "match/large"
+        for name in names:
+            create(eu, name)
+        for i in range(5):
+            eu.write(large, assign(f"/part{i}", "x" * 900000))
         cluster.wait_converged()
-        succeed(eu.call("PUT", "/subscriptions/payout", {"from": "now", "eventTypes": ["gs.expired"]}))
-        network.isolate(US)
-        first = announce(eu, name)
-        eu.write(name, assign("/host", "bob"))
-        assert_replicated(name, {"host": "bob"}, ap)
-        network.cut_all()
-        announce(eu, name)
-        us.write(name, assign("/late", 1))
-        ap.write(name, RENEW)
-        network.link(EU, US).heal()
-        wait_event(eu, name, "gs.expiry.deleted")
-        network.heal()
-        assert_replicated(name, {"host": "bob"}, *cluster)
-        self.assertEqual(drain(eu, "payout"), {first})
+        listener = Listener(self, us, ended, content="changes")
+        cluster.network.isolate(AP)
+        for name in names:
+            expire(eu, name, "gs.expired")
+            wait_event(us, name, "gs.expired")
+        renew(ap, revived)
+        ap.write(large, RENEW)
+        cluster.network.heal()
+        wait_event(us, ended, "gs.expiry.deleted")
+        assert_replicated(revived, RENEWED, *cluster)
+        self.assertEqual(replay(feed_of(us, revived)), RENEWED)
+        renewal = feed_of(us, large)[-1]
+        self.assertEqual(([one["op"] for one in renewal["ops"]], renewal["stateOmitted"]), (["expire"], True))
+        us.write(ended, assign("/host", "bob"))
+        self.assertEqual([one.get("deleted") for one in listener.changes()], [None, True, None])
 
 
 class LongOutage(unittest.TestCase):
@@ -600,7 +446,7 @@ class LongOutage(unittest.TestCase):
         for listener in listeners:
             self.assertEqual([one.get("state") for one in listener.changes()], [RENEWED], listener.node.region)
             self.assertEqual(listed(listener.node, name), [True, True])
-        wait_for("retention", lambda: "gs.expired" not in event_types(eu, name), 60)
+        wait_for("retention", lambda: ANNOUNCED not in event_types(eu, name), 60)
         assert_replicated(name, RENEWED, *cluster)
 
 
