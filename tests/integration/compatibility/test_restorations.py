@@ -46,8 +46,8 @@ class Archived(unittest.TestCase):
             server.load(str(Path(cluster[US].directory, "dump.sql")), US)
             cluster[AP].extra["GS_MAX_SKEW"] = "10800000"  # It accepts the new time without a peer.
             cluster[AP].start_alone()  # It has neither the deletions nor the renewals, so it announces those expiries.
-            wait_for("the announcements", lambda: all("gs.expiry.announced" in event_types(cluster[AP], f"apart/{region}")
-                                                      for region, _ in PAIRS), 60)
+            wait_for("the announcements", lambda: all(
+                "gs.expiry.announced" in event_types(cluster[AP], f"apart/{region}") for region, _ in PAIRS), 60)
             for region, _ in PAIRS:
                 cluster[region].start()
                 cluster.wait_converged()

@@ -286,7 +286,7 @@ class Outages(unittest.TestCase):
 
     def test_a_fenced_region_renews_nothing(self):
         network = Network()
-        self.start(network=network, GS_SUSPEND_AFTER="4000", GS_FENCE_AFTER="2000")
+        self.start(network=network, GS_SUSPEND_AFTER="5000", GS_FENCE_AFTER="2000")
         wait_declared(*self.cluster)
         self.ap.write("match/a", assign("/pot", 500), expire(inSeconds=3600))
         self.cluster.wait_converged()
@@ -295,12 +295,14 @@ class Outages(unittest.TestCase):
         for when in {"inSeconds": 7200}, {"at": None}:
             self.assertEqual(self.ap.write("match/a", expire(**when), status=503).json["code"], "draining")
         self.ap.write("match/a", increment("/visits"))
+        self.ap.write("match/fresh", assign("/pot", 1), expire(inSeconds=3600))
         heir = wait_suspended(self.ap, self.eu, self.us)
         self.cluster[heir].patch("match/a", expire(at=PAST))
         wait_for("the deletion", lambda: deleters(self.eu, "match/a"))
         network.heal()
         wait_returned(*self.cluster)
         assert_replicated("match/a", {}, *self.cluster)
+        assert_replicated("match/fresh", {"pot": 1}, *self.cluster)
         self.assertEqual(deleters(self.ap, "match/a"), [heir])
         lost = wait_for("the lost write", lambda: self.ap.call("GET", "/forks").json["imports"]["refused"])
         self.assertEqual([item["changes"][0]["aggregateId"] for item in lost], ["a"])

@@ -239,7 +239,8 @@ OpExpire:
     Schedules the deletion of the aggregate in all regions. Specify exactly one of `inSeconds` and `at`; `"at":null`
     cancels the expiry. The history always records the expiry as `at`. If the aggregate does not exist, the event is
     rejected with `guard_failed`. From the expiry time on, all reads and writes treat the aggregate as absent, even
-    before its deletion. Of concurrent `expire` operations, the later one wins. A fenced region rejects the operation.
+    before its deletion. Of concurrent `expire` operations, the later one wins. A fenced region rejects the operation
+    if the aggregate already has an expiry time.
 
     The region that set the expiry time writes `gs.expiry.announced`. A renewal or cancellation that any region has
     accepted in time brings the whole aggregate back. When every region that has started and is not drained, suspended
