@@ -106,7 +106,8 @@ def delivered(node: Node, subscription: str, **settings: Any) -> list[str]:
         if taken["events"]:
             ids.extend(one["eventId"] for one in taken["events"] if one["eventType"].startswith("gs.expir"))
             succeed(node.call("POST", path + "/done", {"lease": taken["lease"]}))
-        return not taken["events"] and get(node, path)["lag"]["events"] == 0
+        lag = get(node, path)["lag"]
+        return not taken["events"] and lag["events"] == 0 and not lag.get("more")
     wait_for("an empty queue", is_drained, 60)
     return sorted(ids)
 

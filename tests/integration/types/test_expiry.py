@@ -87,7 +87,8 @@ class Expiry(unittest.TestCase):
             if taken["events"]:
                 succeed(node.call("POST", path + "/done", {"lease": taken["lease"]}))
             seen.extend((event["aggregateId"], event["eventType"]) for event in taken["events"])
-            return ("marker", "state.patch") in seen and node.call("GET", path).json["lag"]["events"] == 0
+            lag = node.call("GET", path).json["lag"]
+            return ("marker", "state.patch") in seen and lag["events"] == 0 and not lag.get("more")
 
         def delivered():
             self.cluster.wait_converged()
