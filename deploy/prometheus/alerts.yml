@@ -78,6 +78,7 @@ groups:
       - alert: GlobalStateProblem
         expr: >-
           gs_problem{code!~"peer_lost|behind|refused|untrusted|held|clock_wrong|fork|damaged|store_away|disk_low|overloaded",
+          code!="subscription_gap",
           code!~"redis_unavailable|differs|timers_overdue|home_unreachable|suspended|fenced|job_failing|writes_lost"} == 1
         for: 1m
         labels: {severity: warning}
@@ -253,13 +254,13 @@ groups:
             {{ $labels.instance }} has reached {{ $value }}% of its retention period
           runbook: "runbook.md#a-subscription-falls-behind"
       - alert: GlobalStateEventsLost
-        expr: gs_subscription_gone > min_over_time(gs_subscription_gone[1h])
+        expr: gs_subscription_gap > 0
         labels: {severity: critical}
         annotations:
           summary: >-
-            {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.instance }} no longer has unprocessed
-            events of {{ $labels.subscription }}
-          runbook: "runbook.md#a-subscription-falls-behind"
+            {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.instance }} has stopped
+            {{ $labels.subscription }}, because it lacks unprocessed events
+          runbook: "runbook.md#a-gap-stops-a-subscription"
       - alert: GlobalStateQuarantine
         expr: gs_quarantine_batches > 0
         for: 1m

@@ -22,6 +22,7 @@ int gs_cli_suspend(int argc, char **argv);
 int gs_cli_unfence(int argc, char **argv);
 int gs_cli_retire(int argc, char **argv);
 int gs_cli_home(int argc, char **argv);
+int gs_cli_subscription(int argc, char **argv);
 int gs_cli_player_id(int argc, char **argv);
 int gs_cli_ban(int argc, char **argv);
 int gs_cli_unban(int argc, char **argv);

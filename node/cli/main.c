@@ -35,6 +35,7 @@ static const struct {
     {"confirm-disk", gs_cli_confirm_disk,
      "declare that a rebooted node's disk is current, if a region that could verify this is down"},
     {"home", gs_cli_home, "print or change the home (owner region) of an aggregate"},
+    {"subscription", gs_cli_subscription, "resume a subscription that missing events have stopped"},
     {"sync", gs_cli_sync, "synchronize, compare or repair replicas"},
     {"replay", gs_cli_replay,
      "send recorded events to a cluster, or rebuild a store's state from its log to verify it"},

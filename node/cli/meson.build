@@ -76,6 +76,7 @@ globalstate_exe = executable(
     'start_checks.c',
     'status.c',
     'subject_path.c',
+    'subscription.c',
     'suspend.c',
     'sync.c',
     'sync_check.c',

@@ -90,6 +90,11 @@ class Queue:
             self.done.update(events)
 
     def take_all(self) -> None:
+        """The model removes no event, so no step may leave a gap, and accepting one must skip nothing."""
+        answer = self.session.regions.call(self.region, "POST", self.path + "/resume", {"acceptGap": True})
+        expect_status("resume", answer, 200)
+        expect("subscription", [answer.json.get(name) for name in ("gap", "gone", "storedIn")],
+               [None, 0, self.stored_in])
         if self.stored_in > 1 and not self.world.is_linked:  # A held event also delays the later ones.
             self.take(100, "done")
             return

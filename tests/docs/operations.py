@@ -52,6 +52,7 @@ def main() -> int:
     sources = {path: path.read_text(encoding="utf-8") for path in (root / "node").rglob("*.c")}
     codes = {code for path, text in sources.items() if path.name in ("trouble.c", "troubles.c")
              for found in TROUBLE.findall(text) for code in found if code}
+    codes |= set(re.findall(r'\.code = "([a-z_]+)"', sources[root / "node/service/subscriptions/metrics.c"]))
     events = {word for text in sources.values() for found in LINE.findall(text) for word in WORD.findall(found)}
     metrics = set(METRIC.findall("".join(text for path, text in sources.items() if "metrics" in path.name)))
     if len(codes) < 15 or len(events) < 15:

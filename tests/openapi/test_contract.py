@@ -27,7 +27,8 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
              "eraseSubject", "exportState", "eraseState", "getErasure", "listErasures",
              "listTypes", "listBans", "getBan", "banSubject", "unbanSubject", "listSubscriptions",
              "getSubscription", "putSubscription", "deleteSubscription", "takeEvents", "finishEvents",
-             "listParkedEvents", "retryParkedEvents", "drainRegion", "endDrain", "confirmDisk", "getMe",
+             "listParkedEvents", "retryParkedEvents", "resumeSubscription",
+             "drainRegion", "endDrain", "confirmDisk", "getMe",
              "listActions", "getAction", "putAction", "deleteAction", "callAction", "listTimers",
              "listActionErrors", "suspendPeer", "unfenceRegion", "listRevisions", "deployRevision", "storeRevisionPart",
              "getRevisionPart", "getLoadAnalytics", "getRequestAnalytics", "getStorageAnalytics", "getDoctor"}
@@ -658,7 +659,8 @@ class Everything(unittest.TestCase):
     def test_6_subscriptions(self):
         path = "/subscriptions/mail"
         for method, target in (("GET", path), ("HEAD", path), ("DELETE", path), ("POST", path + "/take"),
-                               ("GET", path + "/parked"), ("HEAD", path + "/parked"), ("POST", path + "/parked/retry")):
+                               ("GET", path + "/parked"), ("HEAD", path + "/parked"), ("POST", path + "/parked/retry"),
+                               ("POST", path + "/resume")):
             self.assertEqual(self.call(method, target).status, 404)
         self.assertEqual(self.call("POST", path + "/done", {"lease": "x"}).status, 404)
         many = {"types": [f"t{n}" for n in range(65)]}
@@ -670,6 +672,7 @@ class Everything(unittest.TestCase):
         self.assertEqual(self.call("POST", path + "/done", {"lease": "x"}).status, 410)
         self.assertEqual(self.call("POST", path + "/done", {"lease": taken["lease"]}).status, 204)
         self.assertEqual(self.call("PATCH", "/state/gs.subscription/mail", {"ops": []}).status, 400)
+        self.assertEqual(self.call("POST", path + "/resume", {"acceptGap": True}).json["gone"], 0)
         self.assertEqual(self.call("DELETE", path).status, 204)
 
     def test_6_quarantine(self):

@@ -129,6 +129,7 @@ CASES = {
     "takeEvents": [(OWN + "/take", {}, OK), (QUEUE + "/take", {}, 403)],
     "finishEvents": [(QUEUE + "/done", {"lease": "<lease>"}, 403)],
     "listParkedEvents": reads(OK, OWN + "/parked") + reads(403, QUEUE + "/parked"),
+    "resumeSubscription": [(OWN + "/resume", {}, OK), (QUEUE + "/resume", {}, 403)],
     "retryParkedEvents": [(OWN + "/parked/retry", {}, OK), (QUEUE + "/parked/retry", {}, 403)],
     "deleteSubscription": reads(OK, OWN) + reads(403, QUEUE),
     "getMe": reads(OK, "/me"),

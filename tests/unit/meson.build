@@ -178,7 +178,6 @@ unit_tests = [
   ['recent', files('test_recent.c'), [service]],
   ['subscription_work', files('test_subscription_work.c'), [subscriptions]],
   ['judge', files('test_judge.c'), [runtime]],
-  ['subscription_backlog', files('test_subscription_backlog.c'), [subscriptions]],
   ['gains', files('test_gains.c'), [core_fixture]],
   ['sweep', files('test_sweep.c'), [runtime, core_fixture]],
   ['violation_set', files('test_violation_set.c'), [verdicts]],

@@ -86,7 +86,8 @@ void gs_copies_name_regions(const struct gs_core *core, struct gs_origins_result
     uint64_t heard_ms = UINT64_MAX;
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        const struct gs_origin_state *origin = counts(core, trusted) ? gs_acting_origin(core, &trusted->key) : NULL;
+        const struct gs_origin_state *origin =
+            gs_stable_counts(core, trusted) ? gs_acting_origin(core, &trusted->key) : NULL;
         const struct gs_peer_state *peer = gs_relay_peer(core, &trusted->key);
         if (gs_acting_counts(core, trusted) && (peer == NULL || peer->heard_mono_ms < heard_ms)) {
             heard_ms = peer == NULL ? 0 : peer->heard_mono_ms;

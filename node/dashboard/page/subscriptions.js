@@ -10,6 +10,7 @@ const about = (one) => `${one.eventTypes ? list(one.eventTypes) : "all events"} 
 
 /** @param {any} one */
 function state(one) {
+  if (one.gap > 0) return h("span", { class: "state away" }, "stopped by a gap");
   if (one.parked > 0) return h("span", { class: "state away" }, `${count(one.parked, "event")} dead-lettered`);
   if (one.lag.events === 0) return h("span", { class: "state ok" }, "up to date");
   if (one.lag.awaitsRegions && one.leased === 0 && one.lag.seconds > 2) return h("span", { class: "state late" }, "waiting for another region");
@@ -41,7 +42,8 @@ export async function subscriptions(root, signal, parts) {
             h("th", { scope: "row" }, h("a", { href: `#/subscriptions/${encodeURIComponent(one.name)}` }, one.name)), h("td", null, state(one)),
             h("td", { class: "figure" }, `${number(one.lag.events)}${one.lag.more ? "+" : ""}`), h("td", { class: "figure" }, one.lag.events > 0 ? duration(one.lag.seconds) : "–"), h("td", { class: "figure" }, number(one.leased)), h("td", { class: "quiet nowrap" }, about(one))))))),
       current && h("section", { class: "panel", "data-key": current.name }, h("h2", null, current.name),
-        h("p", { class: "quiet" }, `A worker must acknowledge events within ${duration(current.ackSeconds)}. A failed event is ${current.retries > 0 ? `retried ${count(current.retries, "time")} and then dead-lettered` : "dead-lettered immediately"}.`, current.gone > 0 && ` Retention removed ${count(current.gone, "event")} before delivery.`),
+        h("p", { class: "quiet" }, `A worker must acknowledge events within ${duration(current.ackSeconds)}. A failed event is ${current.retries > 0 ? `retried ${count(current.retries, "time")} and then dead-lettered` : "dead-lettered immediately"}.`, current.gone > 0 && ` Accepted gaps have skipped up to ${count(current.gone, "event")}.`),
+        current.gap > 0 && h("p", { class: "warn" }, `This region lacks up to ${count(current.gap, "unprocessed event")}. Process them in another region, and then run `, h("code", null, `globalstate subscription resume ${current.name}`), " here. To skip them instead, add ", h("code", null, "--accept-gap"), "."),
         parked ? [h("ul", { class: "failures" }, parked.events.slice(0, 50).map((/** @type {any} */ event) => failure(event, parked.parked.find((/** @type {any} */ one) => one.eventId === event.eventId)))),
           may("events:consume") && h("div", null, h("button", { onclick: retry(current) }, "Redeliver …"))] : h("p", null, "There are no dead-lettered events.")));
   }

@@ -21,7 +21,7 @@ static int drop_items(struct gs_queue *queue) {
         error = error != 0 ? error : gs_queue_is_foreign(queue, name, &is_foreign);
         if (is_foreign) {
             gs_work_item_close(&work->items[i]);
-            queue->stores_foreign = true;
+            queue->is_stale = true;
         } else {
             work->items[kept++] = work->items[i];
         }
@@ -39,7 +39,7 @@ static int drop_parked(struct gs_queue *queue) {
         error = gs_queue_is_foreign(queue, name, &is_foreign);
         if (is_foreign) {
             (void)gs_work_unpark(work, &name.origin, name.seq);
-            queue->stores_foreign = true;
+            queue->is_stale = true;
         }
     }
     return error;

@@ -1,5 +1,6 @@
 #include "node/service/subscriptions/losses.h"
 
+#include "node/base/clock.h"
 #include "node/history/locate.h"
 #include "node/model/truncation.h"
 
@@ -24,7 +25,7 @@ static int collect_waiting(struct gs_queue *queue) {
         int found = may_be_removed ? gs_queue_find(queue, &item->origin, item->seq) : 0;
         if (found == GS_ENOTFOUND) {
             gs_work_item_close(item);
-            queue->reach.gone++;
+            queue->reach.gap++;
         } else {
             error = error != 0 ? error : found;
             work->items[kept++] = *item;
@@ -43,7 +44,7 @@ static int collect_parked(struct gs_queue *queue) {
         if (parked->position <= queue->floor) {
             int error = gs_queue_find(queue, &name.origin, name.seq);
             if (error == GS_ENOTFOUND) {
-                queue->reach.gone += gs_work_unpark(work, &name.origin, name.seq) ? 1 : 0;
+                queue->reach.gap += gs_work_unpark(work, &name.origin, name.seq) ? 1 : 0;
                 continue;
             }
             if (error != 0) {
@@ -65,16 +66,38 @@ int gs_losses_collect(struct gs_queue *queue) {
     return error != 0 ? error : collect_parked(queue);
 }
 
-int gs_losses_store(struct gs_queue *queue) {
+int gs_losses_collect_all(struct gs_queue *queue) {
+    int error = gs_losses_collect(queue);
+    while (error == 0 && queue->reach.position <= queue->floor && queue->work.count < GS_WORK_ITEMS_MAX) {
+        error = gs_queue_next(queue);
+        error = error == 0 ? gs_queue_meet(queue) : error == GS_EBUSY ? 0 : error;
+    }
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
+int gs_losses_refuse(const struct gs_queue *queue, struct gs_problem *problem) {
+    if (queue->reach.gap == 0) {
+        return 0;
+    }
+    return gs_problem_set(problem, GS_EGONE, "subscription",
+                          "the subscription is stopped by a gap: this region lacks events that it may not have "
+                          "processed; process them in %s or accept the gap, with globalstate subscription resume",
+                          queue->source[0] != '\0' ? queue->source : "another region");
+}
+
+int gs_losses_store(struct gs_queue *queue, uint64_t retention_ms) {
     struct gs_problem problem = {0};
-    bool is_stale = queue->stored_position <= queue->floor && queue->reach.position > queue->stored_position;
-    is_stale = is_stale || queue->stores_foreign;
-    return queue->ours && is_stale ? gs_queue_store(queue, GS_QUEUE_PLACE, (struct gs_slice){0}, &problem) : 0;
+    const bool is_old = queue->stored_position <= queue->floor || gs_wall_ms() > queue->stored_ms + retention_ms / 2;
+    const bool is_due = queue->is_stale || (is_old && queue->reach.position > queue->stored_position);
+    return queue->ours && queue->reach.gap == 0 && is_due
+               ? gs_queue_store(queue, GS_QUEUE_PLACE, (struct gs_slice){0}, &problem)
+               : 0;
 }
 
 void gs_losses_add_holds(const struct gs_queue *queue, struct gs_buffer *holds) {
     const struct gs_work *work = &queue->work;
     uint64_t first = queue->reach.position;
+    first = queue->reach.gap == 0 && queue->stored_position < first ? queue->stored_position : first;
     first = work->count > 0 && work->items[0].position < first ? work->items[0].position : first;
     for (uint32_t i = 0; i < work->parked_count; i++) {
         first = work->parked[i].position < first ? work->parked[i].position : first;

@@ -2,6 +2,7 @@
 #include "node/service/subscriptions/registry.h"
 
 #include "node/base/clock.h"
+#include "node/service/subscriptions/losses.h"
 #include "node/service/subscriptions/regions.h"
 
 #include <globalstate/json_document.h>
@@ -39,6 +40,9 @@ static int show(struct gs_queue *queue, struct gs_buffer *out) {
     gs_json_uint(out, "leased", gs_work_leased(&queue->work));
     gs_json_uint(out, "parked", queue->work.parked_count);
     gs_json_uint(out, "gone", queue->reach.gone);
+    if (queue->reach.gap > 0) {
+        gs_json_uint(out, "gap", queue->reach.gap);
+    }
     gs_json_end_object(out);
     return 0;
 }
@@ -138,9 +142,17 @@ static int change(struct gs_queue_call *call, struct gs_queue *queue, struct gs_
     gs_queue_settings_limit(&settings, call->who);
     const struct gs_queue_settings before = queue->settings;
     error = replace_settings(call, queue, settings, is_new);
-    const bool is_repeated = error == 0 && queue->ours && are_equal(&before, &queue->settings);
-    const enum gs_queue_part part = is_repeated ? GS_QUEUE_PLACE : GS_QUEUE_ALL;
-    error = error == 0 ? gs_queue_store(queue, part, call->who->subject, call->problem) : error;
+    /* A position that is taken over with a gap is not stored, so that it keeps following the other region's. */
+    if (error == 0 && !queue->ours && gs_slice_compare(before.from, queue->settings.from) == 0) {
+        error = look(queue);
+        error = error == 0 ? gs_queue_count(queue) : error;
+    }
+    const bool is_repeated = error == 0 && are_equal(&before, &queue->settings);
+    if (error == 0 && (!is_repeated || queue->reach.gap == 0)) {
+        const enum gs_queue_part part = is_repeated && queue->ours ? GS_QUEUE_PLACE : GS_QUEUE_ALL;
+        error = gs_losses_refuse(queue, call->problem);
+        error = error == 0 ? gs_queue_store(queue, part, call->who->subject, call->problem) : error;
+    }
     gs_queue_unload(queue); /* also discards the previous state */
     return error == 0 ? gs_queue_load(queue) : error;
 }
@@ -154,9 +166,10 @@ int gs_queues_put(struct gs_queue_call *call, struct gs_slice document, bool *re
         error = 0;
     }
     if (error == 0) {
-        *ret_created = !queue->ours;
+        const bool was_ours = queue->ours;
         error = queue->ours ? 0 : check_capacity(call);
         error = error == 0 ? change(call, queue, document, is_new) : error;
+        *ret_created = queue->ours && !was_ours;
         error = error == 0 ? show(queue, call->out) : error;
     }
     if (queue != NULL) {
@@ -169,6 +182,44 @@ int gs_queues_show(struct gs_queue_call *call) {
     struct gs_queue *queue = NULL;
     int error = gs_queue_call_enter(call, &queue);
     error = error == 0 ? show(queue, call->out) : error;
+    if (queue != NULL) {
+        gs_queues_leave(call->queues, queue);
+    }
+    return error;
+}
+
+/* Replaces the position and the unfinished events of each origin with those of the region that delivered it last. */
+static int follow(struct gs_queue *queue) {
+    const uint64_t gone = queue->reach.gone;
+    gs_work_close(&queue->work);
+    int error = gs_reach_move(&queue->reach, gs_slice_make("now", 3), &queue->log, queue->past.reader);
+    queue->reach.gone = gone;
+    return error != 0 ? error : change_regions(queue, NULL, (struct gs_slice){0});
+}
+
+static int end_gap(struct gs_queue_call *call, struct gs_queue *queue, bool accepts_gap) {
+    int error = accepts_gap ? 0 : follow(queue);
+    error = error == 0 ? gs_losses_collect_all(queue) : error;
+    if (accepts_gap) {
+        queue->reach.gone += queue->reach.gap;
+        queue->reach.gap = 0;
+    }
+    error = error == 0 ? gs_losses_refuse(queue, call->problem) : error;
+    error = error == 0 ? gs_queue_store(queue, GS_QUEUE_ALL, call->who->subject, call->problem) : error;
+    gs_queue_unload(queue);
+    const int loaded = gs_queue_load(queue);
+    const int shown = loaded == 0 ? show(queue, call->out) : loaded; /* health needs a gap that remains */
+    return error != 0 ? error : shown;
+}
+
+int gs_queues_resume(struct gs_queue_call *call, bool accepts_gap) {
+    struct gs_queue *queue = NULL;
+    int error = gs_queue_call_enter(call, &queue);
+    error = error == 0 ? look(queue) : error;
+    error = error == 0 ? gs_queue_count(queue) : error;
+    if (error == 0) {
+        error = queue->reach.gap > 0 ? end_gap(call, queue, accepts_gap) : show(queue, call->out);
+    }
     if (queue != NULL) {
         gs_queues_leave(call->queues, queue);
     }
@@ -252,14 +303,14 @@ int gs_queues_show_parked(struct gs_queue_call *call) {
     return error;
 }
 
-/* Returns a parked event to delivery with its attempts reset, or counts it in `*gone` if it was removed. */
-static int retry(struct gs_queue *queue, const struct gs_event_name *name, uint32_t *gone) {
+/* Returns a parked event to delivery with its attempts reset, or adds it to the gap if it was removed. */
+static int retry(struct gs_queue *queue, const struct gs_event_name *name) {
     struct gs_work_item item = {.origin = name->origin, .seq = name->seq};
     int error = gs_queue_describe(queue, &item);
     if (error == 0 && (error = gs_work_add(&queue->work, &item)) != 0) {
         gs_work_item_close(&item);
     }
-    *gone += error == GS_ENOTFOUND ? 1 : 0;
+    queue->reach.gap += error == GS_ENOTFOUND ? 1 : 0;
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
@@ -268,7 +319,6 @@ static int retry_all(struct gs_queue_call *call, struct gs_queue *queue, const s
                      uint32_t count, bool all) {
     struct gs_work *work = &queue->work;
     uint32_t tried = 0;
-    uint32_t gone = 0;
     int error = look(queue);
     while (error == 0 && (all ? work->parked_count > 0 : tried < count) && work->count < GS_WORK_ITEMS_MAX) {
         struct gs_event_name name =
@@ -279,18 +329,15 @@ static int retry_all(struct gs_queue_call *call, struct gs_queue *queue, const s
             snprintf(field, sizeof field, "/events/%u", (unsigned)tried);
             return gs_problem_set(call->problem, GS_EINVAL, field, "is not a parked event");
         }
-        error = retry(queue, &name, &gone);
+        error = retry(queue, &name);
         tried++;
     }
-    queue->reach.gone += gone;
+    error = error == 0 ? gs_losses_refuse(queue, call->problem) : error;
     if (error == 0 && tried > 0) {
         error = gs_queue_store(queue, GS_QUEUE_PLACE, call->who->subject, call->problem);
     }
     gs_json_object(call->out, NULL);
-    gs_json_uint(call->out, "retried", tried - gone);
-    if (gone > 0) {
-        gs_json_uint(call->out, "gone", gone);
-    }
+    gs_json_uint(call->out, "retried", tried);
     gs_json_uint(call->out, "parked", work->parked_count);
     gs_json_end_object(call->out);
     return error;
@@ -303,6 +350,7 @@ int gs_queues_retry(struct gs_queue_call *call, struct gs_slice events) {
     uint32_t count = 0;
     int error = gs_event_names_read(events, "/events", &arena, &names, &count, call->problem);
     error = error == 0 ? gs_queue_call_enter(call, &queue) : error;
+    error = error == 0 ? gs_losses_refuse(queue, call->problem) : error;
     if (error == 0 && (error = retry_all(call, queue, names, count, events.length == 0)) != 0) {
         gs_queue_unload(queue); /* some may have moved */
     }

@@ -6,7 +6,6 @@ subscriptions_lib = static_library(
     'manage.c',
     'member.c',
     'metrics.c',
-    'backlog.c',
     'expiries.c',
     'foreign.c',
     'losses.c',

@@ -6,7 +6,10 @@
 
 #include <inttypes.h>
 
-enum { PATIENCE_MS = 10000 /* a shorter wait for another region is ordinary replication, or a restart */ };
+enum {
+    PATIENCE_MS = 10000, /* a shorter wait for another region is ordinary replication, or a restart */
+    REFUSAL_MS = 60000
+};
 
 static void write_gauge(struct gs_queues *queues, const char *name, const char *help,
                         uint64_t (*value)(const struct gs_queue_shown *shown), struct gs_buffer *out) {
@@ -50,6 +53,10 @@ static uint64_t gone_of(const struct gs_queue_shown *shown) {
     return shown->gone;
 }
 
+static uint64_t gap_of(const struct gs_queue_shown *shown) {
+    return shown->gap;
+}
+
 void gs_queues_write_metrics(struct gs_queues *queues, struct gs_buffer *out) {
     pthread_mutex_lock(&queues->lock);
     bool any = false;
@@ -64,13 +71,41 @@ void gs_queues_write_metrics(struct gs_queues *queues, struct gs_buffer *out) {
         write_gauge(queues, "gs_subscription_leased", "Events currently leased to workers.", leased_of, out);
         write_gauge(queues, "gs_subscription_parked", "Events parked (dead-lettered) after too many failures.",
                     parked_of, out);
-        write_gauge(queues, "gs_subscription_gone", "Unacknowledged or parked events that the region no longer has.",
+        write_gauge(queues, "gs_subscription_gone", "Upper bound of the events that accepted gaps have skipped.",
                     gone_of, out);
+        write_gauge(queues, "gs_subscription_gap", "Upper bound of the missing events that stop the subscription.",
+                    gap_of, out);
         write_gauge(queues, "gs_subscription_retention_used_percent",
                     "Age of the oldest unacknowledged or parked event, as a percentage of its retention period.",
                     retention_percent_of, out);
     }
     pthread_mutex_unlock(&queues->lock);
+}
+
+static bool is_refusing(const struct gs_queue_shown *shown) {
+    return shown->gap > 0 && gs_wall_ms() < shown->refused_ms + REFUSAL_MS;
+}
+
+bool gs_queue_is_reported(const struct gs_queue_shown *shown) {
+    return shown->ours || is_refusing(shown);
+}
+
+/* A gap degrades health only while a worker suffers from it. */
+static bool describe_gap(const struct gs_queue *queue, uint64_t now_ms, struct gs_trouble *trouble) {
+    (void)now_ms;
+    const struct gs_queue_shown *shown = &queue->shown;
+    const bool is_idle = !is_refusing(shown);
+    *trouble = (struct gs_trouble){
+        .code = "subscription_gap", .harmless = is_idle, .is_notice = is_idle, .since_ms = shown->stopped_ms};
+    DETAIL(trouble,
+           "the subscription %s is stopped, because this region lacks events that it may not have processed; %s has "
+           "them, unless it has removed them too",
+           queue->name, shown->source[0] != '\0' ? shown->source : "a backup");
+    REMEDY(trouble,
+           "process them there, and then run globalstate subscription resume %s in this region; with --accept-gap, it "
+           "skips them",
+           queue->name);
+    return shown->gap > 0;
 }
 
 static bool describe_wait(const struct gs_queue *queue, uint64_t now_ms, struct gs_trouble *trouble) {
@@ -101,14 +136,15 @@ static bool describe_hold(const struct gs_queue *queue, uint64_t now_ms, struct 
 
 bool gs_queues_get_trouble(struct gs_queues *queues, enum gs_queue_trouble kind, struct gs_trouble *ret_trouble) {
     static bool (*const describe[GS_QUEUE_TROUBLES])(const struct gs_queue *, uint64_t, struct gs_trouble *) = {
-        [GS_QUEUE_WAITS] = describe_wait, [GS_QUEUE_HOLDS] = describe_hold};
+        [GS_QUEUE_STOPPED] = describe_gap, [GS_QUEUE_WAITS] = describe_wait, [GS_QUEUE_HOLDS] = describe_hold};
     const uint64_t now_ms = gs_wall_ms();
     bool found = false;
     pthread_mutex_lock(&queues->lock);
     for (const struct gs_queue *queue = queues->list; queue != NULL; queue = queue->next) {
         struct gs_trouble trouble;
-        if (queue->shown.ours && describe[kind](queue, now_ms, &trouble) &&
-            (!found || trouble.since_ms < ret_trouble->since_ms)) {
+        if (gs_queue_is_reported(&queue->shown) && describe[kind](queue, now_ms, &trouble) &&
+            (!found || (trouble.harmless == ret_trouble->harmless ? trouble.since_ms < ret_trouble->since_ms
+                                                                  : !trouble.harmless))) {
             *ret_trouble = trouble;
             found = true;
         }

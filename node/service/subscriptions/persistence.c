@@ -2,6 +2,7 @@
 #include "node/model/command.h"
 #include "node/service/subscriptions/queue.h"
 
+#include "node/base/assertion.h"
 #include "node/base/clock.h"
 #include "node/service/subscriptions/foreign.h"
 #include "node/service/subscriptions/member.h"
@@ -43,7 +44,7 @@ static int place_items(struct gs_queue *queue, struct gs_work *read) {
         struct gs_work_item item = read->items[i];
         error = gs_queue_describe(queue, &item);
         if (error == GS_ENOTFOUND) {
-            queue->reach.gone++;
+            queue->reach.gap++;
             error = 0;
             continue;
         }
@@ -74,6 +75,7 @@ static int take_over_regions(struct gs_queue *queue, struct gs_slice state) {
 static int take_over(struct gs_queue *queue, struct gs_slice state, const struct gs_queue_member *stored) {
     struct gs_work read = {0};
     struct gs_place_statement statement = {0};
+    queue->stored_ms = stored->written_ms;
     int error = read_settings(queue, stored);
     if (error == 0 && !queue->ours && gs_queue_settings_has_regions(&queue->settings)) {
         return take_over_regions(queue, state);
@@ -154,7 +156,7 @@ int gs_queue_load(struct gs_queue *queue) {
 }
 
 void gs_queue_unload(struct gs_queue *queue) {
-    queue->loaded = queue->ours = queue->written = queue->stores_foreign = false;
+    queue->loaded = queue->ours = queue->written = queue->is_stale = false;
     gs_arena_close(&queue->arena);
     queue->settings = (struct gs_queue_settings){0};
     gs_reach_close(&queue->reach);
@@ -262,6 +264,7 @@ static int make_write(struct gs_queue *queue, enum gs_queue_part part, struct gs
 }
 
 int gs_queue_store(struct gs_queue *queue, enum gs_queue_part part, struct gs_slice actor, struct gs_problem *problem) {
+    GS_ASSERT(queue->reach.gap == 0 || is_removal(part));
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     gs_queue_end_read(queue); /* frees a scarce reader during the commit */
     int error = command == NULL ? GS_ENOMEM : make_write(queue, part, actor, command);
@@ -283,7 +286,8 @@ int gs_queue_store(struct gs_queue *queue, enum gs_queue_part part, struct gs_sl
     }
     queue->ours = queue->written = true;
     queue->work.parked_changed = false;
-    queue->stores_foreign = false;
+    queue->is_stale = false;
     queue->stored_position = queue->reach.position;
+    queue->stored_ms = gs_wall_ms();
     return 0;
 }

@@ -42,7 +42,7 @@ static int copy_names(struct gs_queue *queue) {
     if (names == NULL) {
         return GS_ENOMEM;
     }
-    names->request.origins.stored_in = queue->settings.stored_in;
+    names->request.origins.stored_in = queue->settings.stored_in > 0 ? queue->settings.stored_in : 1; /* if unloaded */
     gs_gateway_call(queue->gateway, names);
     int error = names->error;
     if (error != 0) {
@@ -55,6 +55,7 @@ static int copy_names(struct gs_queue *queue) {
     queue->past.origin_count = names->result.origins.count;
     queue->past.shard = names->result.origins.shard;
     queue->past.region = queue->region;
+    memcpy(queue->source, names->result.origins.source, sizeof queue->source);
     queue->log = gs_cursor_log_of(queue->region, queue->past.origins, queue->past.origin_count, queue->gateway);
     return 0;
 }
@@ -163,23 +164,14 @@ static bool is_wanted(const void *context, const struct gs_event_cursor *cursor)
 /* One record can have thousands of silent deletions, and each may have cost a rebuild. */
 static int pass(void *context, const struct gs_event_cursor *cursor) {
     struct gs_queue *queue = context;
+    const gs_origin *origin = &cursor->record->head.origin;
+    if (gs_reach_seq(&queue->reach, origin) == 0 && strcmp(gs_past_region(&queue->past, origin), queue->region) != 0) {
+        queue->is_stale = true;
+    }
     const bool is_new = !gs_reach_has(&queue->reach, &cursor->record->head.origin, cursor->event->seq);
     const int error = gs_reach_pass(&queue->reach, &cursor->record->head.origin, cursor->event->seq);
     const bool was_examined = is_new && gs_event_type_has(cursor->event->event_type, GS_EVENTS_SILENT);
     return error == 0 && was_examined && gs_mono_ms() > queue->scan_end_ms ? GS_EBUSY : error;
-}
-
-static int skip_removed(struct gs_queue *queue) {
-    uint64_t gone = queue->reach.gone;
-    uint64_t from = queue->reach.position;
-    int error =
-        gs_reach_skip_removed(&queue->reach, queue->settings.types, queue->settings.type_count, queue->past.reader);
-    if (from > queue->ahead.missed_position && queue->reach.position <= queue->ahead.position) {
-        queue->reach.gone = gone; /* all were counted, which says exactly how many were for this subscription */
-    } else if (queue->reach.gone != gone) { /* the estimate includes those that were counted */
-        memset(&queue->ahead, 0, sizeof queue->ahead);
-    }
-    return error;
 }
 
 static int read_on(struct gs_queue *queue) {
@@ -189,7 +181,7 @@ static int read_on(struct gs_queue *queue) {
         struct gs_event_scan scan = {.last = reach->position, .wants = is_wanted, .skip = pass, .context = queue};
         int result = read_named(queue, reach->position);
         if (result == GS_ENOTFOUND) {
-            result = skip_removed(queue);
+            result = gs_reach_skip_removed(reach, &queue->settings, &queue->past);
         } else if (result == 0) {
             result = gs_event_cursor_next(&queue->cursor, &scan, &reach->position, &reach->event);
         }
@@ -207,9 +199,7 @@ int gs_queue_next(struct gs_queue *queue) {
     if (queue->reach.position < position) {
         memset(&queue->ahead, 0, sizeof queue->ahead);
     }
-    error = error == 0 || error == GS_EGONE ? read_on(queue) : error;
-    queue->reach.gone += gs_backlog_count_pass(&queue->ahead, queue->reach.position);
-    return error;
+    return error == 0 || error == GS_EGONE ? read_on(queue) : error;
 }
 
 int gs_queue_check_held(struct gs_queue *queue, const gs_origin *origin, uint64_t seq, bool *ret_held) {
@@ -266,7 +256,7 @@ int gs_queue_meet(struct gs_queue *queue) {
         free(item.keys);
         return error;
     }
-    gs_backlog_count_meet(&queue->ahead, reach->position);
+    queue->ahead.events -= reach->position < queue->ahead.position && queue->ahead.events > 0 ? 1 : 0;
     reach->event++;
     return 0;
 }
@@ -281,11 +271,9 @@ static void count_record(struct gs_queue *queue) {
     struct gs_event_scan scan = {.last = queue->ahead.position, .wants = is_wanted, .context = queue};
     uint64_t position = queue->ahead.position;
     uint64_t number = queue->ahead.event;
-    uint64_t events = 0;
     while (gs_event_cursor_next(&queue->cursor, &scan, &position, &number) > 0) {
-        events++;
+        queue->ahead.events++;
     }
-    gs_backlog_count_add(&queue->ahead, events);
 }
 
 int gs_queue_count(struct gs_queue *queue) {
@@ -303,8 +291,8 @@ int gs_queue_count(struct gs_queue *queue) {
         error = gs_queue_check_held(queue, &queue->cursor.record->head.origin, queue->cursor.event->seq, &is_held);
     }
     error = error == GS_ENOTFOUND || error == GS_EBUSY ? 0 : error;
-    if (queue->ahead.position < reach->position ||
-        (queue->ahead.position == reach->position && queue->ahead.event < reach->event)) {
+    if (queue->ahead.position <= reach->position) {
+        queue->ahead.events = 0;
         queue->ahead.position = reach->position;
         queue->ahead.event = reach->event;
     }
@@ -313,9 +301,10 @@ int gs_queue_count(struct gs_queue *queue) {
         error = read_named(queue, queue->ahead.position);
         if (error == 0) {
             count_record(queue);
-        } else if (error == GS_ENOTFOUND) { /* retention has removed the record */
-            queue->ahead.missed_position = queue->ahead.position;
-            gs_backlog_count_add(&queue->ahead, 0);
+        }
+        if (error == 0 || error == GS_ENOTFOUND) { /* retention may have removed the record */
+            queue->ahead.position++;
+            queue->ahead.event = 0;
             error = 0;
         }
     }
@@ -325,6 +314,5 @@ int gs_queue_count(struct gs_queue *queue) {
                                        .held_ms = is_held ? gs_wall_ms() - queue->quiet.held_since_ms : 0,
                                        .more = queue->ahead.position <= queue->indexed};
     memcpy(queue->lag.awaited, queue->names->result.origins.awaited, sizeof queue->lag.awaited);
-    memcpy(queue->lag.source, queue->names->result.origins.source, sizeof queue->lag.source);
     return error;
 }

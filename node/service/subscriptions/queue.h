@@ -9,7 +9,6 @@
 #include "node/history/event_cursor.h"
 #include "node/history/pool.h"
 #include "node/runtime/gateway/gateway.h"
-#include "node/service/subscriptions/backlog.h"
 #include "node/service/subscriptions/paused.h"
 #include "node/service/subscriptions/reach.h"
 #include "node/service/subscriptions/settings.h"
@@ -23,11 +22,11 @@ enum { GS_QUEUE_SECRET_SIZE = 16 };
 /* The unacknowledged events, as /metrics reports them. */
 struct gs_queue_lag {
     uint64_t events;
-    uint64_t since_ms; /* when the oldest unacknowledged event was written, or 0 if there is none */
-    bool more;         /* the log has further records that were not counted */
-    bool is_held;      /* the next unread event waits for other regions to store it */
-    uint64_t held_ms;  /* for how long it had waited */
-    char awaited[GS_REGION_NAME_MAX + 1], source[GS_REGION_NAME_MAX + 1]; /* as in struct gs_origins_result */
+    uint64_t since_ms;                    /* when the oldest unacknowledged event was written, or 0 if there is none */
+    bool more;                            /* the log has further records that were not counted */
+    bool is_held;                         /* the next unread event waits for other regions to store it */
+    uint64_t held_ms;                     /* for how long it had waited */
+    char awaited[GS_REGION_NAME_MAX + 1]; /* a region for which it waits */
 };
 
 struct gs_queue {
@@ -37,7 +36,9 @@ struct gs_queue {
         bool ours;
         struct gs_queue_lag lag;
         uint32_t leased, parked;
-        uint64_t gone;
+        uint64_t gone, gap;
+        uint64_t stopped_ms, refused_ms; /* when the gap was found, and when it last made a `take` fail */
+        char source[GS_REGION_NAME_MAX + 1];
         uint64_t parked_since_ms, retention_ms;
     } shown; /* a copy of the figures that /metrics reports */
 
@@ -52,16 +53,21 @@ struct gs_queue {
     uint64_t generation; /* gs_history_generation before it was loaded */
     /* false if the subscription was loaded from another region's data, and this region has not stored its own yet */
     bool ours;
-    bool written;         /* this process has stored the subscription since it loaded it */
-    bool stores_foreign;  /* the stored state still names events that another shard delivers (foreign.h) */
+    bool written;  /* this process has stored the subscription since it loaded it */
+    bool is_stale; /* the stored state names another shard's events (foreign.h), or lacks a new origin (losses.h) */
     uint64_t loaded_hash; /* the hash of this region's stored data of the subscription when it was loaded */
     struct gs_arena arena;
     struct gs_queue_settings settings; /* in the arena */
     struct gs_reach reach;
     struct gs_paused paused;
     struct gs_work work;
-    uint64_t stored_position;      /* the log position of the read cursor when the subscription was last stored */
-    struct gs_backlog_count ahead; /* counts the matching events that the subscription has not read yet */
+    uint64_t stored_position, stored_ms; /* the read position when the subscription was last stored, and that time */
+    struct {                             /* counts the matching events that the subscription has not read yet */
+        uint64_t position, event;        /* the log record, and the event in it, at which counting continues */
+        uint64_t events;
+    } ahead;
+    uint64_t refused_ms;                 /* as in `shown` */
+    char source[GS_REGION_NAME_MAX + 1]; /* the region that most likely has the events of a gap, or "" */
     uint64_t floor;                /* at the last check, retention had removed no matching event after this position */
     uint64_t parked_since_ms;      /* when the oldest parked event was written, as last seen; 0: there is none */
     struct gs_queue_lag lag;       /* the unacknowledged events, as gs_queue_count last counted them */
@@ -124,7 +130,7 @@ enum gs_queue_part {
     GS_QUEUE_FORGOTTEN = 3
 };
 /* Stores the subscription on behalf of `actor`, and waits for the commit. An error discards the in-memory state.
- * `problem` describes the error if its code is not 0. */
+ * Only a deletion may be stored during a gap. `problem` describes the error if its code is not 0. */
 int gs_queue_store(struct gs_queue *queue, enum gs_queue_part part, struct gs_slice actor, struct gs_problem *problem);
 
 /* Advances to the next matching event, and leaves queue->cursor there. Returns 0, GS_ENOTFOUND at the end of the log,
@@ -140,7 +146,7 @@ int gs_queue_meet(struct gs_queue *queue);
 int gs_queue_describe(struct gs_queue *queue, struct gs_work_item *item);
 
 /* Updates queue->lag, the count of unacknowledged events that are not parked. One call scans the log for a limited
- * time, and sets lag.more if records remain. Events that retention has removed are counted as lost (reach.gone). */
+ * time, and sets lag.more if records remain. Missing events are added to reach.gap. */
 int gs_queue_count(struct gs_queue *queue);
 
 #endif

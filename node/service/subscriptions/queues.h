@@ -10,6 +10,7 @@
  * 4. Events of one aggregate are delivered in the order of this region's log (see work.h for details).
  * 5. An event is delivered only when `storedIn` regions have stored it, or all acting members if they are fewer.
  * 6. This region's retention removes no event that is unread, unacknowledged or parked.
+ * 7. If the region lacks such an event anyway, the subscription stops with GS_EGONE until gs_queues_resume (losses.h).
  *
  * The position is replicated in a gs.subscription aggregate, so it survives the loss of a region. Each region writes
  * only its own member of that aggregate, and delivers each event to its own workers. A region without a member
@@ -94,13 +95,17 @@ int gs_queues_take(struct gs_queue_call *call, struct gs_queue_take *take);
  * empty or an array of event ids in the canonical encoding. Returns GS_EGONE if the lease has expired. */
 int gs_queues_done(struct gs_queue_call *call, struct gs_slice lease, const struct gs_slice lists[3]);
 
+/* Ends a gap, if there is one, and shows the subscription. Unless `accepts_gap` is true, it continues at the position
+ * of the region that delivered last, and returns GS_EGONE if that leaves a gap. */
+int gs_queues_resume(struct gs_queue_call *call, bool accepts_gap);
+
 int gs_queues_show_parked(struct gs_queue_call *call);
 /* Retries the parked events in `events`, a canonical array of event ids. An empty slice selects all. */
 int gs_queues_retry(struct gs_queue_call *call, struct gs_slice events);
 
 /* Appends the subscriptions' metrics to `out` for /metrics. It never waits for the node's state machine. */
 void gs_queues_write_metrics(struct gs_queues *queues, struct gs_buffer *out);
-enum gs_queue_trouble { GS_QUEUE_WAITS, GS_QUEUE_HOLDS, GS_QUEUE_TROUBLES };
+enum gs_queue_trouble { GS_QUEUE_STOPPED, GS_QUEUE_WAITS, GS_QUEUE_HOLDS, GS_QUEUE_TROUBLES };
 /* Returns true if a subscription has this health condition, and describes the oldest one. It does not wait either. */
 bool gs_queues_get_trouble(struct gs_queues *queues, enum gs_queue_trouble kind, struct gs_trouble *ret_trouble);
 

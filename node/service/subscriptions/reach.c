@@ -3,6 +3,7 @@
 #include "node/history/locate.h"
 #include "node/history/past.h"
 #include "node/model/command.h"
+#include "node/service/subscriptions/settings.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -59,9 +60,27 @@ void gs_reach_write(const struct gs_reach *reach, const struct gs_cursor_log *lo
     gs_cursor_write(reach->position, reach->event, log, gs_slice_make(token, strlen(token)), out);
 }
 
-/* Skips an origin's removed events up to its next retained record, and lowers `*next` to that record if necessary. */
+/* Searches for a retained record after the position `floor` that the origin wrote no later than its event `seq`. */
+static int follows_floor(struct gs_history_reader *reader, const gs_origin *origin, uint64_t seq, uint64_t floor,
+                         bool *ret_follows) {
+    int error = 0;
+    *ret_follows = floor == 0;
+    for (uint64_t low = 1, high = seq; (error == 0 || error == GS_ENOTFOUND) && !*ret_follows && low <= high;) {
+        const uint64_t middle = low + (high - low) / 2;
+        struct gs_located found = {0};
+        error = gs_locate_event(reader, origin, middle, &found);
+        const bool is_earlier = error == 0 && found.head.first_seq <= seq;
+        *ret_follows = is_earlier && found.position > floor;
+        low = is_earlier ? middle + 1 : low;
+        high = is_earlier ? high : middle - 1;
+    }
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
+/* Skips an origin's removed events up to its next retained record, and lowers `*next` to that record if necessary.
+ * Only those up to the position `floor` can have matched. */
 static int skip_origin(struct gs_reach *reach, const struct gs_head *head, struct gs_history_reader *reader,
-                       uint64_t *next, uint64_t *missing) {
+                       uint64_t floor, uint64_t *next) {
     int error = 0;
     for (uint64_t seq = gs_reach_seq(reach, &head->origin); error == 0 && seq < head->seq;) {
         struct gs_located found = {.position = UINT64_MAX, .head.first_seq = head->seq + 1};
@@ -72,8 +91,10 @@ static int skip_origin(struct gs_reach *reach, const struct gs_head *head, struc
         const uint64_t position = found.position;
         const uint64_t first = found.head.first_seq;
         uint64_t passed = position <= reach->position ? gs_batch_last_seq(&found.head) : first > seq ? first - 1 : seq;
-        *missing += position >= reach->position ? passed - seq : 0; /* a cursor may say less than was read */
-        error = gs_reach_pass(reach, &head->origin, passed);
+        bool is_harmless = position < reach->position || passed == seq; /* a cursor may say less than was read */
+        error = is_harmless ? 0 : follows_floor(reader, &head->origin, seq, floor, &is_harmless);
+        reach->gap += error != 0 || is_harmless ? 0 : passed - seq;
+        error = error != 0 ? error : gs_reach_pass(reach, &head->origin, passed);
         if (position > reach->position) {
             *next = position < *next ? position : *next;
             break;
@@ -83,33 +104,21 @@ static int skip_origin(struct gs_reach *reach, const struct gs_head *head, struc
     return error;
 }
 
-/* True if events of `types` (none: all) may be missing at or after `position`, which is not after the base. */
-static bool is_removed_from(const struct gs_base *base, const struct gs_slice *types, uint32_t type_count,
-                            uint64_t position) {
-    return type_count == 0 || gs_locate_floor(base, types, type_count) >= position;
-}
-
-int gs_reach_resume(struct gs_reach *reach, const gs_origin *origin, uint64_t seq, const struct gs_slice *types,
-                    uint32_t type_count, struct gs_history_reader *reader) {
+int gs_reach_resume(struct gs_reach *reach, const gs_origin *origin, uint64_t seq, struct gs_history_reader *reader) {
     const uint64_t passed = gs_reach_seq(reach, origin);
     if (seq >= passed) {
         return seq > passed ? gs_reach_pass(reach, origin, seq) : 0;
     }
-    struct gs_base base = {0};
-    struct gs_located found = {.position = UINT64_MAX, .head.first_seq = passed + 1};
-    int error = gs_locate_event(reader, origin, seq + 1, &found);
-    const uint64_t position = found.position;
-    const uint64_t first = found.head.first_seq;
-    error = error == 0 || error == GS_ENOTFOUND ? reader->methods->base(reader, &base) : error;
-    if (error == 0) {
-        uint64_t removed = first > passed ? passed - seq : first > seq ? first - 1 - seq : 0;
-        reach->gone += is_removed_from(&base, types, type_count, 1) ? removed : 0;
-        reach->heads[find(reach, origin)] = (struct gs_causal_head){.origin = *origin, .seq = seq + removed};
-        reach->event = position <= reach->position ? 0 : reach->event;
-        reach->position = position < reach->position ? position : reach->position;
+    struct gs_located found = {0};
+    const int error = gs_locate_event(reader, origin, seq + 1, &found);
+    if (error != 0 && error != GS_ENOTFOUND) {
+        return error;
     }
-    gs_base_close(&base);
-    return error;
+    const uint64_t position = error == 0 && found.head.first_seq <= seq + 1 ? found.position : 1;
+    reach->heads[find(reach, origin)] = (struct gs_causal_head){.origin = *origin, .seq = seq};
+    reach->event = position <= reach->position ? 0 : reach->event;
+    reach->position = position < reach->position ? position : reach->position;
+    return 0;
 }
 
 int gs_reach_check(struct gs_reach *reach, const struct gs_past *past, uint64_t last) {
@@ -122,7 +131,7 @@ int gs_reach_check(struct gs_reach *reach, const struct gs_past *past, uint64_t 
         int error = head.prefix > 0 ? gs_cursor_check_event(past->reader, &head.origin, head.seq, head.prefix, &at) : 0;
         if (error == GS_EGONE || (error == GS_EINVAL && is_forked)) {
             result = is_forked ? result : GS_EGONE;
-            error = gs_reach_resume(reach, &head.origin, is_forked ? name->shared_seq : 0, NULL, 0, past->reader);
+            error = gs_reach_resume(reach, &head.origin, is_forked ? name->shared_seq : 0, past->reader);
         }
         if (error != 0 && error != GS_EINVAL) {
             return error;
@@ -133,18 +142,20 @@ int gs_reach_check(struct gs_reach *reach, const struct gs_past *past, uint64_t 
     return result;
 }
 
-int gs_reach_skip_removed(struct gs_reach *reach, const struct gs_slice *types, uint32_t type_count,
-                          struct gs_history_reader *reader) {
+int gs_reach_skip_removed(struct gs_reach *reach, const struct gs_queue_settings *settings,
+                          const struct gs_past *past) {
     struct gs_base base = {0};
-    int error = reader->methods->base(reader, &base);
+    int error = past->reader->methods->base(past->reader, &base);
     error = error == 0 && reach->position > base.position ? GS_ECORRUPT : error;
     uint64_t next = base.position + 1;
-    uint64_t missing = 0;
-    bool concerned = is_removed_from(&base, types, type_count, reach->position);
+    const uint64_t floor = gs_locate_floor(&base, settings->types, settings->type_count);
+    const struct gs_slice here = gs_slice_make(past->region, strlen(past->region));
     for (uint32_t i = 0; i < base.heads.count && error == 0; i++) {
-        error = skip_origin(reach, &base.heads.heads[i], reader, &next, &missing);
+        const struct gs_origin_name *name = gs_past_origin(past, &base.heads.heads[i].origin);
+        const bool may_match =
+            floor >= reach->position && (name == NULL || gs_queue_settings_deliver(settings, here, name->region));
+        error = skip_origin(reach, &base.heads.heads[i], past->reader, may_match ? floor : 0, &next);
     }
-    reach->gone += concerned ? missing : 0;
     if (error == 0) {
         reach->position = next;
         reach->event = 0;

@@ -9,6 +9,7 @@
 #include "node/runtime/gateway/cursor.h"
 
 struct gs_past;
+struct gs_queue_settings;
 
 /* A read position. Zero-initialize it, and free it with gs_reach_close. */
 struct gs_reach {
@@ -16,7 +17,8 @@ struct gs_reach {
     uint64_t event;               /* the index of the next event in the record at `position` */
     struct gs_causal_head *heads; /* each origin's last event that was read, sorted by origin */
     uint32_t count, capacity;
-    uint64_t gone;    /* the total number of events that retention removed before they were delivered */
+    uint64_t gap;  /* at most so many matching events are missing; unless 0, the subscription is stopped (losses.h) */
+    uint64_t gone; /* the sum of the gaps that were accepted */
     uint64_t checked; /* the end of the log at the last gs_reach_check */
 };
 
@@ -42,16 +44,12 @@ int gs_reach_move(struct gs_reach *reach, struct gs_slice to, const struct gs_cu
  * position `last`. An origin with another history resumes (gs_reach_resume) where the histories part. If that is
  * unknown, it resumes at its start, and the result is GS_EGONE. */
 int gs_reach_check(struct gs_reach *reach, const struct gs_past *past, uint64_t last);
-/* Advances the read position from a record that retention has removed to the next retained one. The skipped events
- * count as lost (reach->gone), unless they cannot have had any of the aggregate `types`: retention differs by type
- * (base.h). An empty list means all types. Returns GS_ECORRUPT if retention does not explain the gap; other errors are
- * GS_EIO and GS_ENOMEM. */
-int gs_reach_skip_removed(struct gs_reach *reach, const struct gs_slice *types, uint32_t type_count,
-                          struct gs_history_reader *reader);
-/* Makes reading continue after event `seq` of the origin, and moves the log position back if necessary. Other origins
- * are unaffected. Events that retention has removed count as lost (reach->gone), unless they cannot have had any of the
- * aggregate `types`. Returns 0, GS_EIO, GS_ECORRUPT or GS_ENOMEM. */
-int gs_reach_resume(struct gs_reach *reach, const gs_origin *origin, uint64_t seq, const struct gs_slice *types,
-                    uint32_t type_count, struct gs_history_reader *reader);
+/* Advances the read position from a removed record to the next retained one. The skipped events are added to
+ * reach->gap, unless the settings exclude their region, or they cannot have had one of its types: retention differs by
+ * type (base.h). Returns GS_ECORRUPT if the log's base does not explain the missing record, or GS_EIO. */
+int gs_reach_skip_removed(struct gs_reach *reach, const struct gs_queue_settings *settings, const struct gs_past *past);
+/* Makes reading continue after event `seq` of the origin, and moves the log position back if necessary: to the start,
+ * if the next event was removed. Other origins are unaffected. Returns 0, GS_EIO, GS_ECORRUPT or GS_ENOMEM. */
+int gs_reach_resume(struct gs_reach *reach, const gs_origin *origin, uint64_t seq, struct gs_history_reader *reader);
 
 #endif

@@ -80,11 +80,11 @@ static int adopt_item(struct gs_queue *queue, const struct gs_work *theirs, stru
     if (error == 0 && (error = gs_work_add(&queue->work, &item)) != 0) {
         gs_work_item_close(&item);
     }
-    queue->reach.gone += error == GS_ENOTFOUND ? 1 : 0;
-    return error == GS_ENOTFOUND ? 0 : error;
+    return error;
 }
 
-/* Adopts the origin's unfinished events. If one does not fit, `*seq` moves before it, so that it is read again. */
+/* Adopts the origin's unfinished events. If one does not fit or was removed, `*seq` moves before it, so that it is
+ * read again, or found to be missing. */
 static int adopt_events(struct gs_queue *queue, const gs_origin *origin, const struct gs_queue_member *member,
                         uint64_t *seq) {
     struct gs_work *ours = &queue->work;
@@ -97,9 +97,9 @@ static int adopt_events(struct gs_queue *queue, const gs_origin *origin, const s
         if (!gs_origin_equal(&item->origin, origin) || item->seq > *seq || is_listed(ours, origin, item->seq)) {
             continue;
         }
-        if (ours->count < GS_WORK_ITEMS_MAX) {
-            error = adopt_item(queue, &theirs, *item);
-        } else {
+        error = ours->count < GS_WORK_ITEMS_MAX ? adopt_item(queue, &theirs, *item) : GS_ENOTFOUND;
+        if (error == GS_ENOTFOUND) {
+            error = 0;
             *seq = item->seq - 1;
         }
     }
@@ -122,9 +122,7 @@ static int resume(struct gs_queue *queue, const gs_origin *origin, const struct 
     uint64_t seq = source->seq;
     int error = source->delivered_ms > 0 ? adopt_events(queue, origin, &source->member, &seq) : 0;
     gs_work_drop_after(&queue->work, origin, seq);
-    return error != 0 ? error
-                      : gs_reach_resume(&queue->reach, origin, seq, queue->settings.types, queue->settings.type_count,
-                                        queue->past.reader);
+    return error != 0 ? error : gs_reach_resume(&queue->reach, origin, seq, queue->past.reader);
 }
 
 /* Pauses the origins that are no longer delivered, and marks those that are added. */

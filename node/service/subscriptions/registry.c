@@ -1,5 +1,6 @@
 #include "node/service/subscriptions/registry.h"
 
+#include "node/base/clock.h"
 #include "node/base/system/log.h"
 #include "node/model/truncation.h"
 #include "node/service/subscriptions/losses.h"
@@ -44,21 +45,25 @@ int gs_queues_enter(struct gs_queues *queues, struct gs_slice name, struct gs_qu
     return gs_queue_load(*ret_queue);
 }
 
-/* A subscription that this region does not have is freed when its last user leaves. */
+/* A subscription that this region does not have is freed when its last user leaves, unless health reports it. */
 void gs_queues_leave(struct gs_queues *queues, struct gs_queue *queue) {
-    const struct gs_queue_shown shown = {.ours = queue->loaded && queue->ours,
-                                         .lag = queue->lag,
-                                         .leased = gs_work_leased(&queue->work),
-                                         .parked = queue->work.parked_count,
-                                         .gone = queue->reach.gone,
-                                         .parked_since_ms = queue->work.parked_count > 0 ? queue->parked_since_ms : 0,
-                                         .retention_ms =
-                                             gs_losses_retention_ms(&queue->settings, atomic_load(&queues->retention))};
+    struct gs_queue_shown shown = {.ours = queue->loaded && queue->ours,
+                                   .lag = queue->lag,
+                                   .leased = gs_work_leased(&queue->work),
+                                   .parked = queue->work.parked_count,
+                                   .gone = queue->reach.gone,
+                                   .gap = queue->reach.gap,
+                                   .refused_ms = queue->refused_ms,
+                                   .parked_since_ms = queue->work.parked_count > 0 ? queue->parked_since_ms : 0,
+                                   .retention_ms =
+                                       gs_losses_retention_ms(&queue->settings, atomic_load(&queues->retention))};
+    memcpy(shown.source, queue->source, sizeof shown.source);
     gs_queue_end_read(queue);
     pthread_mutex_unlock(&queue->lock);
     pthread_mutex_lock(&queues->lock);
+    shown.stopped_ms = queue->shown.gap > 0 ? queue->shown.stopped_ms : gs_wall_ms();
     queue->shown = shown;
-    if (--queue->users == 0 && !shown.ours) {
+    if (--queue->users == 0 && !gs_queue_is_reported(&shown)) {
         struct gs_queue **link = &queues->list;
         while (*link != queue) {
             link = &(*link)->next;
@@ -184,6 +189,11 @@ int gs_event_names_read(struct gs_slice value, const char *field, struct gs_aren
     return names == NULL ? GS_ENOMEM : 0;
 }
 
+static uint64_t shortest_retention_ms(struct gs_queues *queues) {
+    static const struct gs_queue_settings all_types;
+    return gs_losses_retention_ms(&all_types, atomic_load(&queues->retention));
+}
+
 /* Counts a subscription's events, and appends its holds. Returns 0 also if it has been deleted. */
 static int examine(struct gs_queues *queues, struct gs_slice name, struct gs_buffer *holds) {
     const size_t length = holds->length;
@@ -195,11 +205,12 @@ static int examine(struct gs_queues *queues, struct gs_slice name, struct gs_buf
         const bool is_deleted = error == GS_ENOTFOUND || (error == 0 && !queue->ours);
         error = error != 0 || queue->past.reader != NULL ? error : gs_queue_begin_read(queue);
         error = error != 0 ? error : gs_queue_count(queue);
+        error = error != 0 ? error : gs_losses_store(queue, shortest_retention_ms(queues));
         holds->length = length;
         if (error == 0 && !is_deleted) {
             gs_losses_add_holds(queue, holds);
         }
-        more = error == 0 && gs_losses_store(queue) == 0 && queue->lag.more && !atomic_load(&queues->ended);
+        more = error == 0 && queue->lag.more && !atomic_load(&queues->ended);
         error = is_deleted ? 0 : error;
         if (queue != NULL) {
             gs_queues_leave(queues, queue);
@@ -213,7 +224,7 @@ static void free_outdated(struct gs_queues *queues, uint64_t generation) {
     pthread_mutex_lock(&queues->lock);
     for (struct gs_queue **link = &queues->list; *link != NULL;) {
         struct gs_queue *queue = *link;
-        if (queue->users == 0 && queue->generation < generation) {
+        if (queue->users == 0 && (queue->generation < generation || !gs_queue_is_reported(&queue->shown))) {
             *link = queue->next;
             gs_queue_free(queue);
         } else {
@@ -264,8 +275,7 @@ static void update_lags(struct gs_queues *queues, struct gs_history_pool *pool) 
 
 /* Retention advances only with the holds. */
 static uint64_t pause_ms(struct gs_queues *queues) {
-    static const struct gs_queue_settings all_types;
-    uint64_t ms = gs_losses_retention_ms(&all_types, atomic_load(&queues->retention)) / 4;
+    uint64_t ms = shortest_retention_ms(queues) / 4;
     return ms < MONITOR_EVERY_MS ? ms : MONITOR_EVERY_MS;
 }
 

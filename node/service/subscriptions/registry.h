@@ -28,6 +28,9 @@ void gs_queues_leave(struct gs_queues *queues, struct gs_queue *queue);
 /* Works like gs_queues_enter, and also checks that the call's token may use the subscription. */
 int gs_queue_call_enter(struct gs_queue_call *call, struct gs_queue **ret_queue);
 
+/* True if the region has the subscription, or a gap has made a `take` fail in the last minute. */
+bool gs_queue_is_reported(const struct gs_queue_shown *shown);
+
 struct gs_queue_counts {
     uint32_t all;
     uint32_t limited; /* the number of subscriptions that were created by tokens restricted to certain aggregates */

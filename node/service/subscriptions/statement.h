@@ -16,7 +16,7 @@
 
 struct gs_place_statement {
     struct gs_slice cursor;
-    uint64_t gone; /* the total number of events that retention removed before they were delivered */
+    uint64_t gone; /* as in struct gs_reach */
     uint64_t written_ms;
 };
 

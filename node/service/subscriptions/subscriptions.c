@@ -207,6 +207,19 @@ static int retry_parked_events(struct gs_request *request, struct gs_response *r
     return error != 0 ? error : end(&call, gs_queues_retry(&call, values[0]), response, fault);
 }
 
+static int resume_subscription(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    static const char *const names[] = {"acceptGap"};
+    struct gs_slice values[1] = {{0}};
+    struct gs_queue_call call;
+    bool accepts_gap = false;
+    int error = begin(request, response, fault, &call);
+    error = error != 0 ? error : read_body(request, names, 1, values, fault);
+    error = error != 0 || values[0].bytes == NULL
+                ? error
+                : gs_member_bool(values[0], "", names[0], &accepts_gap, &fault->problem);
+    return error != 0 ? error : end(&call, gs_queues_resume(&call, accepts_gap), response, fault);
+}
+
 /* Each of these locks a subscription, reads the log or waits for a commit, so it runs as a disk step. */
 
 int gs_handle_put_subscription(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -232,6 +245,11 @@ int gs_handle_list_subscriptions(struct gs_request *request, struct gs_response 
 int gs_handle_finish_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     (void)response, (void)fault;
     return gs_await_disk(request, finish_events);
+}
+
+int gs_handle_resume_subscription(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    return gs_await_disk(request, resume_subscription);
 }
 
 int gs_handle_list_parked_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

@@ -56,7 +56,7 @@
       "201":
         description: The subscription was created.
         content: {application/json: {schema: {$ref: "#/components/schemas/Subscription"}}}
-    x-problems: [too_large, region_retired]
+    x-problems: [too_large, gone, region_retired]
   delete:
     operationId: deleteSubscription
     x-lane: worker
@@ -100,7 +100,7 @@
       "200":
         description: The leased events. The list is empty if no events are available.
         content: {application/json: {schema: {$ref: "#/components/schemas/TakenEvents"}}}
-    x-problems: [not_found, region_retired]
+    x-problems: [not_found, gone, region_retired]
 /subscriptions/{subscription}/done:
   parameters: [{$ref: "#/components/parameters/Subscription"}]
   post:
@@ -156,7 +156,31 @@
       "200":
         description: The events will be delivered next, and their attempt counts are reset.
         content: {application/json: {schema: {$ref: "#/components/schemas/RetriedEvents"}}}
-    x-problems: [not_found, region_retired]
+    x-problems: [not_found, gone, region_retired]
+/subscriptions/{subscription}/resume:
+  parameters: [{$ref: "#/components/parameters/Subscription"}]
+  post:
+    operationId: resumeSubscription
+    x-lane: worker
+    tags: [events]
+    x-scope: events:consume
+    x-aggregates: named
+    summary: Resume a subscription that a gap has stopped
+    description: >-
+      If this region lacks events that the subscription may not have processed, the subscription shows `gap`, and the
+      requests that would change it get 410 `gone`. This request continues at the position of the region that delivered
+      the events last. It gets 410 too while that position leaves a gap. Without a gap, it changes nothing.
+    requestBody:
+      required: false
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/ResumeRequest"}
+          example: {acceptGap: false}
+    responses:
+      "200":
+        description: The subscription delivers events.
+        content: {application/json: {schema: {$ref: "#/components/schemas/Subscription"}}}
+    x-problems: [not_found, gone, region_retired]
 
 # The documents that it takes and gives.
 SubscriptionSettings:
@@ -244,9 +268,12 @@ Subscription:
       description: The number of events that are parked (dead-lettered) because they exhausted their retries.
     gone:
       allOf: [{$ref: "#/components/schemas/Count"}]
+      description: The sum of the accepted gaps, and so an upper bound of the matching events that were skipped.
+    gap:
+      allOf: [{$ref: "#/components/schemas/Count"}]
       description: >-
-        The number of unacknowledged or parked events that the region no longer retains. If events were removed before
-        the node had counted them, the number can include events that did not match the subscription.
+        Present while missing events stop the subscription. The number is an upper bound, because the region cannot tell
+        which of them match.
 SubscriptionList:
   type: object
   additionalProperties: false
@@ -312,6 +339,11 @@ ParkedEvents:
           eventId: {type: string}
           attempts: {type: integer}
           parkedAt: {$ref: "#/components/schemas/Time"}
+ResumeRequest:
+  type: object
+  additionalProperties: false
+  properties:
+    acceptGap: {type: boolean, default: false, description: "If true, the subscription skips the missing events instead."}
 RetryRequest:
   type: object
   additionalProperties: false
@@ -323,10 +355,6 @@ RetriedEvents:
   required: [retried, parked]
   properties:
     retried: {$ref: "#/components/schemas/Count"}
-    gone:
-      allOf: [{$ref: "#/components/schemas/Count"}]
-      description: >-
-        The number of events that were not retried because retention has removed them. Absent if there are none.
     parked:
       allOf: [{$ref: "#/components/schemas/Count"}]
       description: >-

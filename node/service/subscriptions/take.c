@@ -6,6 +6,7 @@
 #include "node/runtime/gateway/news.h"
 #include "node/service/subscriptions/expiries.h"
 #include "node/service/subscriptions/foreign.h"
+#include "node/service/subscriptions/losses.h"
 
 #include <globalstate/json_document.h>
 
@@ -142,13 +143,16 @@ static bool has_moved(const struct gs_queue *queue, bool expired) {
 static int take_from(struct gs_queue_call *call, struct gs_queue *queue, struct gs_choice *choice,
                      struct gs_queue_take *take, struct taken *taken) {
     const struct gs_work_rules rules = {.retries = queue->settings.retries};
-    if (is_quiet(queue, take, choice->now_ms)) {
+    if (queue->reach.gap > 0 || is_quiet(queue, take, choice->now_ms)) {
         return 0;
     }
     bool expired = gs_work_expire(&queue->work, &rules, choice->now_ms);
     choice->retries = rules.retries;
     queue->expiries.has_dropped = false;
     int error = choose(queue, choice);
+    if (queue->reach.gap > 0 && (error >= 0 || error == GS_EBUSY)) {
+        return 0;
+    }
     bool more = error == GS_EBUSY;
     queue->quiet.is_held = error == HELD;
     error = more || queue->quiet.is_held ? 0 : error;
@@ -186,6 +190,9 @@ static int take_now(struct gs_queue_call *call, struct gs_queue_take *take, stru
             take->next_ms = 0;
             error = 0;
         }
+    }
+    if (error == 0 && (error = gs_losses_refuse(queue, call->problem)) != 0) {
+        queue->refused_ms = choice.now_ms;
     }
     if (queue != NULL) {
         take->is_imminent = queue->quiet.is_held && gs_wall_ms() - queue->quiet.held_since_ms < IMMINENT_MS;
@@ -300,6 +307,7 @@ int gs_queues_done(struct gs_queue_call *call, struct gs_slice lease, const stru
         memcpy(id, lease.bytes, lease.length);
     }
     error = error == 0 ? gs_queue_call_enter(call, &queue) : error;
+    error = error == 0 ? gs_losses_refuse(queue, call->problem) : error;
     error = error == 0 ? finish(call, queue, id, names, count) : error;
     if (queue != NULL) {
         gs_queues_leave(call->queues, queue);

@@ -653,6 +653,8 @@ class Truncated(Live):
         """Events of a type that is kept are still to be worked on, between those that are gone."""
         for name, types in (("late", ["player"]), ("both", ["player", "combat"])):
             self.node.call("PUT", f"/subscriptions/{name}", {"types": types, "from": old})
+        self.assertEqual(self.node.call("POST", "/subscriptions/both/take", {}).status, 410)
+        self.assertEqual(self.node.call("POST", "/subscriptions/both/resume", {"acceptGap": True}).status, 200)
         for name in ("mail", "late", "both"):
             versions = []
             while len(versions) < 7 and (taken := self.take(name))["events"]:

@@ -197,7 +197,8 @@ class Subscriptions(Case):
         for path in ("", "/parked"):
             self.call("GET", f"/{name}{path}", bearer=reader)
         for method, path, body in (("PUT", "", {}), ("DELETE", "", None), ("POST", "/take", {}),
-                                   ("POST", "/done", {"lease": "0" * 24}), ("POST", "/parked/retry", {})):
+                                   ("POST", "/done", {"lease": "0" * 24}), ("POST", "/parked/retry", {}),
+                                   ("POST", "/resume", {})):
             self.assertIn("events:consume", self.call(method, f"/{name}{path}", body, 403, bearer=reader)["detail"])
         taken = self.call("POST", f"/{name}/take", {"waitMs": 10000}, bearer=worker)
         self.assertEqual([each["eventId"] for each in taken["events"]], events)

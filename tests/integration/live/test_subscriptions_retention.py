@@ -1,8 +1,9 @@
-"""Retention keeps a subscription's unfinished events, and health names the subscription.
+"""Retention keeps a subscription's unfinished events, and health names the subscription. A gap stops it.
 
 usage: test_subscriptions_retention.py GLOBALSTATE
 """
 import re
+import shutil
 import sys
 import unittest
 
@@ -122,6 +123,121 @@ class Retention(unittest.TestCase):
         wait_for("the condition", lambda: holder(eu) == "all")
         self.assertIsNone(holder(us))
         self.assertEqual([each["eventId"] for each in take(eu, "all")["events"]], ids)
+
+    def test_removed_events_of_other_types_are_no_gap(self):
+        """A region takes over a backlog, although it has removed earlier events of its type, and later other ones."""
+        cluster = self.enterContext(Cluster(PROGRAM, regions=REGIONS[:2], node_type=TimedNode, GS_ACK_INTERVAL="200",
+                                            GS_RETENTION=f"mail={RETENTION}s,combat=1s", GS_MAX_SKEW="3600000"))
+        eu, us = cluster
+        write_events(eu, "mail/old")
+        cluster.wait_converged()
+        for node in cluster:
+            node.set_clock(RETENTION + 10)
+        for node in cluster:  # a retained event shows where its region stood when the earlier ones were removed
+            write_events(node, "player/kept")
+        cluster.wait_converged()
+        call(eu, "PUT", "mail", {"types": ["mail"]})
+        ids = write_events(eu, "mail/a")
+        write_events(eu, "combat/a")
+        ids += write_events(eu, "mail/b")
+        cluster.wait_converged()
+        restart(us)
+        for aggregate in ("mail/old", "combat/a"):
+            wait_removed(us, aggregate)
+        self.assertEqual(work(us, "mail", 6), ids)
+
+
+def work(node, name, count):
+    """Processes this many events, and returns their ids."""
+    ids = []
+    while len(ids) < count and (taken := take(node, name))["events"]:
+        ids += [each["eventId"] for each in taken["events"]]
+        call(node, "POST", name + "/done", {"lease": taken["lease"]})
+    return ids
+
+
+def gap_condition(node, among):
+    health = node.call("GET", "/health").json
+    return next((each for each in health.get(among, []) if each["code"] == "subscription_gap"), None)
+
+
+class Gaps(unittest.TestCase):
+    def setUp(self):
+        self.cluster = self.enterContext(Cluster(PROGRAM, regions=REGIONS[:2], GS_BOOTSTRAP_EVENTS="10"))
+        self.cluster.wait_linked()
+        self.eu, self.us = self.cluster
+        for _ in range(8):  # a snapshot must be smaller than the log
+            succeed(self.us.call("POST", "/events", {"events": [event("zone/a", increment("/n"))] * 500}))
+        self.cluster.wait_converged()
+
+    def lose_disk(self):
+        """Returns the ids of the events that the other region writes before this one loads a snapshot."""
+        self.cluster.wait_converged()
+        self.eu.kill()
+        shutil.rmtree(self.eu.environment()["GS_DATA_DIR"])
+        ids = [each for name in "abcd" for each in write_events(self.us, "mail/" + name)]
+        self.eu.start()
+        self.cluster.wait_converged()
+        self.assertIn("snapshot_taken", self.eu.log())
+        return ids
+
+    def assert_refused(self, method, path, body):
+        answer = self.eu.call(method, "/subscriptions/" + path, body)
+        self.assertEqual((answer.status, answer.json.get("field")), (410, "subscription"), answer)
+        self.assertIn(self.us.region, answer.json["detail"])
+
+    def resume(self, name, *options):
+        return self.cluster.run("subscription", "resume", name, *options, "--token-file", self.cluster.token_file,
+                                "--url", f"http://127.0.0.1:{self.eu.http_port}")
+
+    def test_another_region_processes_the_gap(self):
+        eu, us, settings = self.eu, self.us, {"types": ["mail"], "ackSeconds": 1}
+        call(eu, "PUT", "mail", settings)
+        leased = write_events(eu, "mail/leased")
+        lease = take(eu, "mail")["lease"]
+        missed = self.lose_disk()
+        later = write_events(us, "mail/later")
+        wait_for("the notice", lambda: gap_condition(eu, "notices"), 30)
+        self.assertIsNone(gap_condition(eu, "problems"))
+        for _ in range(2):  # neither the service's start nor the node's accepts the gap
+            self.assertGreaterEqual(call(eu, "PUT", "mail", settings)["gap"], len(leased + missed))
+            self.assert_refused("PUT", "mail", {**settings, "retries": 1})
+            self.assert_refused("POST", "mail/done", {"lease": lease})
+            self.assert_refused("POST", "mail/take", {})
+            self.assert_refused("POST", "mail/resume", {})
+            self.assertRegex(gap_condition(eu, "problems")["detail"], f"subscription mail .* {us.region} has them")
+            self.assertGreater(eu.metric('gs_subscription_gap{subscription="mail"}'), 0)
+            restart(eu)
+        self.assertEqual(self.resume("mail").returncode, 1)
+        call(us, "PUT", "mail", {**settings, "ackSeconds": 60})
+        self.assertCountEqual(work(us, "mail", 18), leased + missed + later)
+        last = write_events(us, "mail/last")
+        self.cluster.wait_converged()
+        self.assertEqual(self.resume("mail").returncode, 0)
+        self.assertEqual([each["eventId"] for each in take(eu, "mail")["events"]], last)
+        self.assertEqual((call(eu, "GET", "mail")["gone"], gap_condition(eu, "problems")), (0, None))
+
+    def test_only_a_subscription_that_may_have_missed_events_stops(self):
+        eu, us = self.eu, self.us
+        call(eu, "PUT", "accepted", {"types": ["mail"]})
+        call(eu, "PUT", "parked", {"types": ["note"], "regions": [us.region], "retries": 0})
+        call(eu, "PUT", "elsewhere", {"types": ["mail"], "regions": ["nowhere"]})
+        call(us, "PUT", "idle", {"eventTypes": ["rare"]})
+        failed = write_events(us, "note/a")
+        self.cluster.wait_converged()
+        call(eu, "POST", "parked/done", {"lease": take(eu, "parked")["lease"], "failed": failed})
+        missed = self.lose_disk()
+        later = write_events(us, "mail/later")
+        self.assertEqual(call(eu, "POST", "elsewhere/take", {})["events"], [])
+        wait_for("the idle position", lambda: "gap" not in call(eu, "PUT", "idle", {"eventTypes": ["rare"]}), 30)
+        self.assertEqual(call(eu, "POST", "idle/take", {})["events"], [])
+        self.assert_refused("POST", "parked/parked/retry", {})
+        self.assertEqual(call(eu, "POST", "parked/resume", {"acceptGap": True})["parked"], 0)
+        self.assert_refused("POST", "accepted/take", {})
+        self.assertEqual(self.resume("accepted", "--accept-gap").returncode, 0)
+        restart(eu)
+        self.assertEqual(work(eu, "accepted", 3), later)
+        self.assertGreaterEqual(call(eu, "GET", "accepted")["gone"], len(missed))
 
 
 if __name__ == "__main__":

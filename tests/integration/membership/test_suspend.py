@@ -294,7 +294,8 @@ class Fence(Case):
         for method, path, body in NEED_A_LEASE:
             answer = ap.call(method, path, body)
             self.assertEqual((answer.status, answer.json["code"]), (503, "draining"), (method, path))
-        for path, unchanged in (("/subscriptions/work", {"types": ["note"], "storedIn": 1}), ("/schema/hero", {"writes": "home"})):
+        for path, unchanged in (("/subscriptions/work", {"types": ["note"], "storedIn": 1}),
+                                ("/schema/hero", {"writes": "home"})):
             self.assertEqual(ap.call("PUT", path, unchanged).status, 200, path)
         self.assertEqual(len(ap.call("POST", "/subscriptions/work/take", {"waitMs": 10000}).json["events"]), 2)
         self.assertEqual(ap.call("POST", "/state/note/a/rollback", {"toVersion": 1, "reason": "a typo"}).status, 201)

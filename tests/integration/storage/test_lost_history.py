@@ -165,7 +165,7 @@ class Case(unittest.TestCase):
         paths = node.call("GET", "/openapi.json").json["paths"]
         self.assertEqual({path for path in paths if "get" in paths[path]}, {*SHOWING, *OTHERS, *RECORDS})
         succeed(node.call_linked("POST", "/events", event("hero/ada", assign("/name", "first")), bearer=token("bob")))
-        succeed(node.call("PUT", "/subscriptions/mail", {"types": ["hero"], "from": "now", "ackSeconds": 300}))
+        succeed(node.call("PUT", "/subscriptions/mail", {"types": ["hero"], "ackSeconds": 300, "storedIn": 1}))
 
     def begin_streams(self) -> None:
         self.socket, self.feed, self.states = self.listen(), self.follow("/events?since=now"), self.follow(HERO)

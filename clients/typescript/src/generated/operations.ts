@@ -291,6 +291,9 @@ export interface Operations {
     /** Retry parked (dead-lettered) events: `POST /subscriptions/{subscription}/parked/retry`. */
     retryParkedEvents: { arguments: { subscription: Api.Name; prefer?: string | undefined; body?: Api.RetryRequest };
         result: Api.RetriedEvents };
+    /** Resume a subscription that a gap has stopped: `POST /subscriptions/{subscription}/resume`. */
+    resumeSubscription: { arguments: { subscription: Api.Name; prefer?: string | undefined; body?: Api.ResumeRequest };
+        result: Api.Subscription };
     /** Poll a subscription for events: `POST /subscriptions/{subscription}/take`. */
     takeEvents: { arguments: { subscription: Api.Name; prefer?: string | undefined; body?: Api.TakeRequest };
         result: Api.TakenEvents };
@@ -430,6 +433,7 @@ export const ROUTES = {
     finishEvents: ["POST", "/subscriptions/{subscription}/done", [], ["Prefer"], true],
     listParkedEvents: ["GET", "/subscriptions/{subscription}/parked", [], ["Prefer"], false],
     retryParkedEvents: ["POST", "/subscriptions/{subscription}/parked/retry", [], ["Prefer"], true],
+    resumeSubscription: ["POST", "/subscriptions/{subscription}/resume", [], ["Prefer"], true],
     takeEvents: ["POST", "/subscriptions/{subscription}/take", [], ["Prefer"], true],
     listSyncs: ["GET", "/sync", [], ["Prefer"], false],
     postSync: ["POST", "/sync", [], ["Prefer"], true],

@@ -243,9 +243,10 @@ export type RequestAnalytics = { slow: Array<{ time: Time; requestId: string; tr
     aggregateType: Name; aggregateId: Name }>; regions: Region[] }>; mostRead: Array<{ aggregateType: Name;
     aggregateId: Name; estimatedReads: Count }>; mostAwaited: Array<{ aggregateType: Name; aggregateId: Name;
     estimatedWaitMs: Count }> };
+export type ResumeRequest = { acceptGap?: boolean };
 export type Retire = { rightsTo?: Region; reason?: string };
 export type Retired = { region: Region; state: "left"; rightsTo: Region };
-export type RetriedEvents = { retried: Count; gone?: Count; parked: Count };
+export type RetriedEvents = { retried: Count; parked: Count };
 export type RetryRequest = { events?: string[] };
 export type RevisionDeployment = { manifest: RevisionPartName; returnsTo?: string; exclusive?: boolean; force?: boolean;
     removeActions?: Name[]; removeSchemas?: Name[]; removeTables?: Name[] };
@@ -321,7 +322,7 @@ export type SubjectExport = { subject: string; events: FeedEvent[]; timers?: Tim
     | null };
 export type Subscription = { name: Name; types?: Name[]; eventTypes?: Name[]; regions?: SubscriptionRegions;
     from: string; retries: number; ackSeconds: number; storedIn: number; lag: { events: Count; seconds: Count;
-    more?: boolean; awaitsRegions?: boolean }; leased: Count; parked: Count; gone: Count };
+    more?: boolean; awaitsRegions?: boolean }; leased: Count; parked: Count; gone: Count; gap?: Count };
 export type SubscriptionList = { items: Subscription[] };
 export type SubscriptionRegions = "own" | string[];
 export type SubscriptionSettings = { types?: Name[]; eventTypes?: Name[]; regions?: SubscriptionRegions; from?: string;
