@@ -197,7 +197,8 @@ def play(cluster, workers, span, seed):
     here.kill()
     lost = time.time()
     workers.end()
-    assert there.call("PUT", "/subscriptions/work", SETTINGS).status == 201
+    # No second region is left to store the new jobs.
+    assert there.call("PUT", "/subscriptions/work", {**SETTINGS, "storedIn": 1}).status == 201
     for _ in range(3):
         workers.start(there)
     disturb(there, workers, span / 2, chance)
