@@ -365,11 +365,13 @@ static bool suspend(struct sim_world *world, uint32_t node) {
            GS_SUSPENSION_SUSPENDED;
 }
 
-/* The first erasure has reached the other regions, but may be newer than the rewind point when the links fail. */
+/* The erasure of p0 has reached the other regions, but may be newer than the rewind point when the links fail. */
 static void test_a_return_needs_no_snapshot(void **state) {
     (void)state;
     for (uint64_t before_ms = 20; before_ms < 1500; before_ms *= 2) {
         struct sim_world *world = open_aged(NODES);
+        erase(world, B, "p2"); /* its checkpoint is the next rewind point */
+        sim_run(world, 100);
         erase(world, B, "p0");
         sim_run(world, before_ms);
         sim_sessions_isolate(world, C, true);
