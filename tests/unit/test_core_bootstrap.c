@@ -200,7 +200,7 @@ static void test_a_chunk_out_of_order_restarts_the_transfer(void **state) {
     assert_int_equal(begin_with_chunks(world), 1 + GS_SNAPSHOT_AHEAD);
     give(world, gs_slice_make(world->chunk.bytes, world->chunk.length), true);
     assert_false(core_dropped(&world->fixture, LIAR));
-    assert_int_equal(asked(world, LIAR), GS_SNAPSHOT_ASK);
+    assert_int_equal(asked(world, OTHER), GS_SNAPSHOT_ASK);
 }
 
 /* Asks for parts of the one aggregate that there is: it is too large for a chunk. */
@@ -441,7 +441,8 @@ static void test_no_credit_for_the_log(void **state) {
 }
 
 static void interrupt(struct world *world) {
-    say(world, LIAR, &(struct gs_snapshot){.op = GS_SNAPSHOT_END, .end = GS_SNAPSHOT_BUSY});
+    const uint32_t sender = (uint32_t)world->fixture.core->bootstrap->link - 1;
+    say(world, sender, &(struct gs_snapshot){.op = GS_SNAPSHOT_END, .end = GS_SNAPSHOT_BUSY});
     core_tell_time(&world->fixture, LIAR, world->fixture.now_ms);
     core_tell_time(&world->fixture, OTHER, world->fixture.now_ms);
     core_tick(&world->fixture, 2000);
@@ -450,7 +451,7 @@ static void interrupt(struct world *world) {
 
 static void test_only_failures_without_progress_end_it(void **state) {
     struct world *world = *state;
-    for (int i = 1; i < GS_BOOTSTRAP_FAILURES; i++) {
+    for (int i = 2; i < GS_BOOTSTRAP_FAILURES; i++) { /* an even number, because the two peers take turns */
         interrupt(world);
     }
     begin(world);
