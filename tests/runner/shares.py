@@ -123,6 +123,7 @@ DRAWS: Dict[str, Callable[[Draw], List[str]]] = {
     "simulate": simulation_words,
     "simulation/test_timers": simulation_words,
     "simulation/test_splits": simulation_words,
+    "simulation/test_recovery_law": simulation_words,
     "simulation/test_return_law": simulation_words,
     "simulation/test_expiry_law": simulation_words,
     "harness.py": property_words,

@@ -179,6 +179,14 @@ test('simulation-replacements', executable(
   kwargs: unoptimized_test,
 ), args: ['--first', '1', '--seeds', '40'], suite: 'simulation', timeout: 600)
 
+test('simulation-recovery-law', executable(
+  'test_recovery_law',
+  files('payouts.c', 'test_recovery_law.c'),
+  link_with: simulation,
+  dependencies: [cheap_signatures, core, script, subscriptions, runtime, test_batches],
+  kwargs: unoptimized_test,
+), args: ['--first', '1', '--seeds', '40'], suite: 'simulation', timeout: 600)
+
 test_return_law = executable(
   'test_return_law',
   files('return_outcome.c', 'test_return_law.c'),

@@ -30,6 +30,10 @@ void sim_truncate_start(struct sim_world *world, struct sim_node *node, struct g
         gs_truncation_free(truncation);
         return;
     }
+    if (node->unread > 0) {
+        const struct gs_truncation_hold hold = {.position = node->unread - 1};
+        gs_buffer_append(&truncation->holds, &hold, sizeof hold);
+    }
     node->pending_truncation = truncation;
     node->truncation_members = sim_members(world, node);
     struct sim_event done = {.type = SIM_TRUNCATED, .node = node->index, .epoch = node->epoch};

@@ -151,6 +151,7 @@ struct sim_node {
     struct gs_keep *pending_keep; /* on its way, too; owned */
     uint32_t pending_count;
     struct gs_truncation *pending_truncation; /* owned */
+    uint64_t unread;                          /* retention keeps the records from here on (payouts.h), unless it is 0 */
     uint64_t truncation_members;              /* a set of nodes, when it was asked for */
     int64_t clock_offset_ms;
     bool upgraded;     /* forms.c */
