@@ -2,7 +2,7 @@
 test('chaos_judges', python3, args: files('test_judges.py'), suite: 'tidy', timeout: 120)
 test('observer_judges', python3, args: files('test_observer_judges.py'), suite: 'tidy', timeout: 120)
 
-# Workers and copies follow three PostgreSQL regions through suspensions.
+# Workers and copies follow PostgreSQL regions through suspensions, drains, erasures and snapshots.
 test('observed', python3, args: [files('observed.py'), globalstate_exe], suite: 'chaos', timeout: 900)
 
 # Sanitizers cannot run with libfaketime.

@@ -1,4 +1,4 @@
-"""The game that the observers watch: purchases, timers, and aggregates that expire.
+"""The game that the observers watch: purchases, timers, aggregates that expire, and accounts that are erased.
 
 Every call has a unique name, which is its idempotency key. The call increments the counter `/receipts/NAME` in the
 aggregate that it changes, and its timer increments `/receipts/NAME-timer`.
@@ -11,17 +11,17 @@ from typing import Any, Callable, Optional
 
 import patience
 from history import OK, REJECTED, UNKNOWN, Entry, History, now
-from support.builders import Json, assign, increment, op, patch
+from support.builders import Json, assign, event, increment, op, patch
 from support.cluster import Cluster, Node
 from support.players import put_schema, succeed
 
 PAYING, EXPIRING = ("player", "fund"), ("match", "auction")
+ACCOUNTS, VISITED, REUSED_IDS = 1000, 50, 3  # The first accounts are never erased.
 TTL_SECONDS, BEAT_SECONDS, KEPT_SECONDS = 4, 1.5, 3600
 RECEIPT = 'ctx.change("player", args.id, {{op = "increment", path = {"receipts", args.name}, by = 1}})'
 ACTIONS = {"pay_out": RECEIPT, "buy": RECEIPT, "invest": RECEIPT + """
     ctx.schedule("player", args.id, args.name, "pay_out", {id = args.id, name = args.name .. "-timer"},
                  ctx.now + args.ms)"""}
-EXISTS = op("require", "/title", exists=True)  # A write with this condition never reuses an expired id.
 # The classes of clients/SPECIFICATION.md, section 3. The first two codes are those of `attempt`.
 UNCERTAIN = {"no_response", "store_outcome_unknown", "not_yet_stored", "shutting_down"}
 NOT_APPLIED = {"not_sent", "overloaded", "starting", "store_unavailable", "request_timeout", "draining", "wrong_region"}
@@ -43,7 +43,10 @@ def attempt(node: Node, method: str, path: str, body: Optional[Json] = None,
 def deploy(cluster: Cluster) -> None:
     node = next(iter(cluster))
     put_schema(node, "player", {"writes": "home"})
-    put_schema(node, "auction", {"expiry": "confirmed"})
+    put_schema(node, "account", {"personal": True})
+    for first in range(0, ACCOUNTS, 500):
+        events = [event(f"account/{number}", assign("/mail", f"{number}@mail")) for number in range(first, first + 500)]
+        succeed(node.call("POST", "/events", {"events": events}, {"Prefer": "return=minimal"}))
     for name, body in ACTIONS.items():
         succeed(node.call("PUT", f"/actions/{name}", {"source": f"function run(ctx, args) {body} end"}))
     patience.until("the homes take effect", lambda: all(
@@ -54,13 +57,19 @@ class Game:
     """The game servers of all regions. Each call runs in its own thread, so a waiting call delays no other."""
 
     def __init__(self, cluster: Cluster, history: History, seed: int) -> None:
-        self.nodes: list[Node] = list(cluster)
+        self.nodes: list[Node] = []
         self.history, self.seed, self.is_over = history, seed, threading.Event()
         self.threads: list[threading.Thread] = []
-        self.lots: list[str] = []  # the aggregates that expire
-        self.lot_numbers = itertools.count()
-        for node in self.nodes:
-            self.spawn(self.play, node, random.Random(f"{seed} {node.region}"))
+        self.lots: set[str] = set()  # the aggregates that expire
+        self.lot_numbers, self.erased_numbers = itertools.count(), itertools.count(VISITED)
+        self.erasure_seconds, self.last_erased = 2.0, 0  # the time between two erasures, and an account's number
+        for node in cluster:
+            self.add(node)
+        self.spawn(self.keep_erasing, random.Random(f"{seed} erasures"))
+
+    def add(self, node: Node) -> None:
+        self.nodes.append(node)
+        self.spawn(self.play, node, random.Random(f"{self.seed} {node.region}"))
 
     def spawn(self, work: Callable[..., Any], *arguments: Any) -> None:
         thread = threading.Thread(target=work, args=arguments, daemon=True)
@@ -82,7 +91,8 @@ class Game:
             is_pending |= status == 200
         return None if is_pending else doubted
 
-    def call(self, own: Node, name: str, operation: str, aggregate: str, body: Json, is_safe: bool = False) -> bool:
+    def call(self, own: Node, name: str, operation: str, aggregate: str, body: Json, is_safe: bool = False,
+             host: str = "") -> bool:
         """Retries as a client library does, but without a deadline. Returns true if the call has succeeded."""
         request = ("POST", f"/actions/{operation}") if operation in ACTIONS else ("PATCH", f"/state/{aggregate}")
         others = itertools.cycle(sorted(self.nodes, key=lambda node: node is not own))
@@ -100,38 +110,65 @@ class Game:
             time.sleep(0.5)
         outcome = OK if status < 300 else UNKNOWN if set(doubted) - {node} and node is doubted[0] else REJECTED
         self.history.add(Entry(own.region, node.region, operation, {"write": name, "aggregate": aggregate,
-                               "safe": is_safe}, start, now(), {"outcome": outcome, "attempts": attempts}))
+                               "safe": is_safe, "host": host}, start, now(),
+                               {"outcome": outcome, "attempts": attempts}))
         return outcome == OK
 
-    def bid(self, node: Node, name: str, lot: str, delay: float, is_safe: bool) -> None:
+    def bid(self, node: Node, name: str, lot: str, host: str, delay: float, is_safe: bool) -> None:
         time.sleep(delay)
-        self.call(node, name, "bid", lot, patch(EXISTS, receipt(name)), is_safe)
+        self.call(node, name, "bid", lot, patch(op("require", "/title", equals=host), receipt(name)), is_safe, host)
 
     def host(self, node: Node, kind: str, name: str, is_kept: bool) -> None:
-        """Creates an aggregate and renews it, while all regions bid. Then abandons it, or keeps it for an hour."""
-        lot, dice = f"{kind}/{name}", random.Random(f"{self.seed} {name}")
+        """Creates an aggregate and renews it, while all regions bid. Then abandons it, or keeps it for an hour. Half of
+        the abandoned ones have an id that all regions use again and again."""
+        dice = random.Random(f"{self.seed} {name}")
+        lot = f"{kind}/{name if is_kept or dice.random() < 0.5 else dice.randrange(REUSED_IDS)}"
         expiry, heartbeats = op("expire", inSeconds=TTL_SECONDS), dice.choice((0, 0, 0, 2, 5, 9))
-        if not self.call(node, name, "open", lot, patch(assign("/title", name), receipt(name), expiry)):
+        self.lots.add(lot)
+        opening = patch(op("require", "/title", exists=False), assign("/title", name), receipt(name), expiry)
+        if not self.call(node, name, "open", lot, opening, host=name):
             return
-        self.lots.append(lot)
-        for number in range(3):
+        for number in range(2):
             delay = dice.uniform(0, TTL_SECONDS + heartbeats * BEAT_SECONDS)
-            self.spawn(self.bid, dice.choice(self.nodes), f"{name}-bid{number}", lot, delay, dice.random() < 0.15)
+            self.spawn(self.bid, dice.choice(self.nodes), f"{name}-bid{number}", lot, name, delay, dice.random() < 0.15)
         for beat in range(heartbeats + is_kept):
             operation, seconds = ("renew", TTL_SECONDS) if beat < heartbeats else ("keep", KEPT_SECONDS)
             time.sleep(BEAT_SECONDS)
-            renewal = patch(EXISTS, op("expire", inSeconds=seconds))
-            if not self.call(node, f"{name}-{beat}", operation, lot, renewal, dice.random() < 0.15):
+            call = f"{name}-{beat}"
+            renewal = patch(op("require", "/title", equals=name), receipt(call), op("expire", inSeconds=seconds))
+            if not self.call(node, call, operation, lot, renewal, dice.random() < 0.15, name):
                 return
 
     def open_lots(self) -> None:
-        """Gives the next fault an abandoned and a kept aggregate of each type in each region."""
-        for node, kind, is_kept in itertools.product(self.nodes, EXPIRING, (False, True)):
+        """Gives the next fault an abandoned and a kept aggregate in each region."""
+        for node, (kind, is_kept) in itertools.product(self.nodes, zip(EXPIRING, (False, True))):
             self.spawn(self.host, node, kind, f"{node.region}-lot{next(self.lot_numbers)}", is_kept)
+
+    def touch_account(self, node: Node, operation: str, number: int) -> None:
+        """Erases or reads an account, in one attempt."""
+        start, path = now(), f"/state/account/{number}"
+        status, _ = attempt(node, "POST", path + "/erase", {"reason": "asked"}, timeout=5) if operation == "erase" \
+            else attempt(node, "GET", path, timeout=5)
+        self.history.add(Entry("support", node.region, operation, {"account": f"account/{number}"}, start, now(),
+                               {"outcome": OK if 200 <= status < 300 else UNKNOWN, "status": status}))
+
+    def erase(self, node: Node) -> int:
+        number = self.last_erased = next(self.erased_numbers)
+        self.spawn(self.touch_account, node, "erase", number)
+        return number
+
+    def keep_erasing(self, dice: random.Random) -> None:
+        """Also reads recently erased accounts, and changes others, so that retention has events to remove."""
+        while not self.is_over.wait(self.erasure_seconds):
+            number = self.erase(dice.choice(self.nodes))
+            if dice.random() < self.erasure_seconds:
+                self.spawn(self.touch_account, dice.choice(self.nodes), "read-account", number - dice.randrange(12))
+                self.spawn(attempt, dice.choice(self.nodes), "PATCH", f"/state/account/{dice.randrange(VISITED)}",
+                           patch(increment("/visits")))
 
     def play(self, node: Node, dice: random.Random) -> None:
         for number in itertools.count():
-            if self.is_over.wait(dice.uniform(0, 0.8)):
+            if self.is_over.wait(dice.uniform(0, 1.4)):
                 return
             name, is_safe = f"{node.region}-{number}", dice.random() < 0.5
             kind = dice.choice(("buy", "buy", "invest", "donate") * 3 + EXPIRING)

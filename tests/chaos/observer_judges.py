@@ -1,4 +1,5 @@
 """The judges of what workers and copies receive. Like those of judges.py, they use only the history."""
+import dataclasses
 from collections import Counter, defaultdict
 from datetime import datetime
 from typing import Callable, Iterable, Iterator, Optional
@@ -61,10 +62,25 @@ def copy_of(events: Iterable[Json]) -> dict[str, Optional[Json]]:
     return copy
 
 
-def paid_once(facts: Facts) -> Verdict:
-    """A worker acts once for each call and timer that counts, and never for one that does not.
+def finals_of(facts: Facts) -> dict[str, Json]:
+    return {entry.region: entry.result for entry in facts.successful("read-all")}
 
-    Each region's worker `all` is judged alone. The workers `own` share their table of event ids."""
+
+def workers(facts: Facts, region: str, *names: str) -> Iterator[tuple[str, list[Json]]]:
+    """The events that each worker has processed. The workers `own` of all regions share their table of event ids."""
+    for name in sorted(set(names) & set(finals_of(facts)[region]["workers"])):
+        yield f"{name} in {region}", received(of(facts, name, "" if name == "own" else region))
+
+
+def may_be_on_lost_disk(facts: Facts, call: Entry) -> bool:
+    """True for a write that only its region had to store, in the last two seconds of that region's disk."""
+    return not call.arguments.get("safe") and any(
+        loss.region == call.region and call.start < loss.end and call.end > loss.start - 2
+        for loss in facts.successful("lose-disk"))
+
+
+def paid_once(facts: Facts) -> Verdict:
+    """A worker acts once for each call and timer that counts, and never for one that does not."""
     verdict = Verdict()
     for region, states in facts.finals.items():
         counted = Counter({name: count for aggregate, state in states.items() if aggregate.startswith(PAYING)
@@ -79,8 +95,9 @@ def paid_once(facts: Facts) -> Verdict:
                               f"{counted[call.write + '-timer']} times in {region}, but the call counts {count} times")
         verdict.counts["lost calls"] = sum(call.outcome == OK and not counted[call.write] for call in calls)
         verdict.counts["retried calls"] = sum(len(call.result["attempts"]) > 1 for call in calls)
-        for worker, entries in ((f"all in {region}", of(facts, "all", region)), ("own", of(facts, "own"))):
-            acts = Counter(op["path"].removeprefix("/receipts/") for event in received(entries)
+        verdict.counts["gaps"] = len(facts.successful("gap"))
+        for worker, events in workers(facts, region, "all", "own"):
+            acts = Counter(op["path"].removeprefix("/receipts/") for event in events
                            if event["aggregateType"] in PAYING for op in event["ops"])
             for name in sorted(acts | counted):
                 verdict.check(acts[name] == counted[name], f"the worker {worker} acted {acts[name]} times for {name}, "
@@ -88,96 +105,133 @@ def paid_once(facts: Facts) -> Verdict:
     return verdict
 
 
-def no_void_expiry(facts: Facts) -> Verdict:
-    """No worker receives an expiry if its region already has a renewal that outlasts all announcements so far.
+@dataclasses.dataclass
+class Life:
+    """An expiring aggregate, from its creation to the deletion that frees its id."""
+    lot: str
+    events: list[Json]
+    expiry: Optional[Json] = None
 
-    The region has the renewal if an observer there received it before the worker polled, or if the worker receives it
-    in the same response. Without a void expiry in any feed, the judge has no cases."""
-    verdict = Verdict()
-    for region in facts.regions:
-        seen = [(event, entry) for entry in facts.successful("receive") for event in entry.result["events"]
-                if entry.region == region and entry.client != "sql"]
-        expiries = [(event, entry) for event, entry in seen if event["eventType"] == "gs.expired"]
-        not_lost = {event["eventId"] for event in received(of(facts, "feed", region))}
-        renewals, announced = defaultdict(list), defaultdict(list)
-        for event, entry in seen:
-            if event["eventId"] in not_lost:
-                renewals[aggregate_of(event)].append((renewed_until(event), entry))
-        for event, _ in expiries:
-            announced[aggregate_of(event)].append(seconds(event["timestamp"]))
-        for event, entry in expiries:
-            lot = aggregate_of(event)
-            latest = max(time for time in announced[lot] if time <= max(entry.end, seconds(event["timestamp"])))
-            is_void = any(until > latest and (by.end < entry.start or by is entry) for until, by in renewals[lot])
-            if entry.client != "feed":
-                verdict.check(not is_void, f"the worker {entry.client} in {region} received the void expiry "
-                              f"{event['eventId']} of {lot} at {entry.end}")
-            elif is_void:
-                verdict.counts["void expiries in the feeds"] += 1
-    return verdict if verdict.counts else Verdict(0, verdict.violations)
+    @property
+    def receipts(self) -> Json:
+        return dict((copy_of(self.events)[self.lot] or {}).get("receipts", {}))
 
 
-def final_states_readable(facts: Facts) -> Verdict:
-    """Each worker receives every true expiry, and reads a final state with all accepted writes.
+def lives_of(facts: Facts) -> list[Life]:
+    """Reads the feed of a region that has the whole history."""
+    region = next((region for region, final in finals_of(facts).items() if not final["snapshots"]), None)
+    ended, current = [], dict[str, Life]()
+    for event in received(of(facts, "feed", region)) if region else ():
+        lot = aggregate_of(event)
+        if event["eventType"] == "gs.expired":
+            ended.append(dataclasses.replace(current.pop(lot, Life(lot, [])), expiry=event))
+        elif lot.startswith(EXPIRING) and event["ops"]:
+            current.setdefault(lot, Life(lot, [])).events.append(event)
+    return ended + list(current.values())
 
-    An aggregate whose host has kept it still exists, and a confirmed expiry is never false."""
-    verdict = Verdict()
-    calls = defaultdict(list)
-    for call in facts.writes.values():
-        if call.arguments["aggregate"].startswith(EXPIRING):
-            calls[call.arguments["aggregate"]].append(call)
+
+def expiries_paid_once(facts: Facts) -> Verdict:
+    """Each life that has ended has one gs.expired event, which every worker receives, and whose final state has all
+    writes of that life. Without a reused id, the judge has no cases."""
+    verdict, lives = Verdict(), lives_of(facts)
+    expired = {life.expiry["eventId"]: life for life in lives if life.expiry}
+    for name, life in expired.items():
+        verdict.check(bool(life.receipts), f"{name} reports the expiry of {life.lot} again")
     for region, states in facts.finals.items():
-        reported = {worker: {aggregate_of(event) for event in received(of(facts, worker, region))
-                             if event["eventType"] == "gs.expired"} for worker in ("all", "lots", "expiries")}
-        reads = [entry.result for entry in facts.successful("read-final") if entry.region == region]
-        for lot, writes in calls.items():
-            accepted = {call.operation for call in writes if call.outcome == OK}
-            # The state is final at once after a confirmed expiry, and otherwise when the node says so.
-            finals = [read for read in reads if read["aggregate"] == lot and
-                      (read.get("final") or lot.startswith("auction/"))]
-            if lot in states:
-                verdict.check(not finals, f"{lot} exists in {region}, but a worker was told that its expiry is final")
-            elif "open" in accepted:
-                verdict.check("keep" not in accepted, f"{lot} was renewed in time, but has expired in {region}")
-                verdict.check(all(lot in lots for lots in reported.values()), f"a worker in {region} missed {lot}")
-                verdict.check(bool(finals), f"{region} has no final state of {lot}")
-                outcomes = {call.write: call.outcome for call in writes if call.operation in ("open", "bid")}
-                least, most = (Counter(name for name, outcome in outcomes.items() if wanted(outcome))
-                               for wanted in (OK.__eq__, REJECTED.__ne__))
-                for read in finals:
-                    verdict.check(read.get("final", False) and least <= Counter(read["state"].get("receipts")) <= most,
-                                  f"{region} read {read}, but the accepted writes are {list(least)}")
-                    verdict.counts["final states"] += 1
-    return verdict if verdict.counts else Verdict(0, verdict.violations)
+        for life in lives:
+            verdict.check(bool(life.expiry) or life.lot in states, f"{life.lot} has left {region} without gs.expired")
+        for worker, events in workers(facts, region, "all", "own", "expiries"):
+            paid = {event["eventId"] for event in events if event["eventType"] == "gs.expired"}
+            verdict.check(paid == set(expired), f"the worker {worker} missed the expiries "
+                          f"{sorted(set(expired) - paid)}, and paid {sorted(paid - set(expired))} in excess")
+    for read in facts.successful("read-final"):
+        is_cut_short = any(loss.region == read.result["source"] and read.start < loss.end < read.end
+                           for loss in facts.successful("lose-disk"))
+        if (ended := expired.get(read.result["eventId"])) and not is_cut_short:
+            verdict.check(read.result["state"].get("receipts") == ended.receipts,
+                          f"{read.region} read {read.result}, but the writes are {ended.receipts}")
+    verdict.counts.update({"expiries": len(expired), "reused ids": len(lives) - len({life.lot for life in lives})})
+    return verdict if verdict.counts["reused ids"] else Verdict(0, verdict.violations)
+
+
+def renewals_hold(facts: Facts) -> Verdict:
+    """Nothing expires before the time of its latest `expire`. Each accepted write is once in the life that it was
+    meant for, unless its region was suspended and lists it as lost, or lost its disk. A rejected write is in none."""
+    verdict, lives = Verdict(), lives_of(facts)
+    for life in lives:
+        renewals = [event for event in life.events if renewed_until(event)]
+        if life.expiry and renewals:
+            latest = max(event["timestamp"] for event in renewals)
+            until = min(renewed_until(event) for event in renewals if event["timestamp"] == latest)
+            verdict.check(until <= seconds(life.expiry["timestamp"]),
+                          f"{life.lot} was renewed until {until}, but expired at {life.expiry['timestamp']}")
+    receipts = [life.receipts for life in lives]
+    for call in facts.writes.values() if lives else ():
+        if not call.arguments["aggregate"].startswith(EXPIRING):
+            continue
+        found = [each for each in receipts if call.write in each]
+        is_listed = f"/receipts/{call.write}" in finals_of(facts)[call.region]["lost"] and any(
+            each.region == call.region and call.start < each.end for each in facts.successful("suspend"))
+        must_count = call.outcome == OK and not is_listed and not may_be_on_lost_disk(facts, call)
+        count = sum(each[call.write] for each in found)
+        verdict.check(must_count <= count <= (call.outcome != REJECTED), f"{call.write} counts {count} times: {call}")
+        verdict.check(all(call.arguments["host"] in each for each in found), f"{call.write} is in another life: {call}")
+        verdict.counts["writes listed as lost"] += is_listed
+    return verdict
 
 
 def copies_equal(facts: Facts) -> Verdict:
-    """The operations that the feed, a worker and SQL publish add up to the region's states.
-
-    The worker `lots` has storedIn 1, so it also receives what a suspension of its region undoes (docs/anomalies.md):
-    first attempts, and announcements that the return moves behind a renewal."""
+    """The operations that a worker receives add up to the region's states. So do those of the feed and SQL, unless a
+    snapshot has replaced the region's history."""
     verdict = Verdict()
-    retried = {call.arguments["aggregate"] for call in facts.writes.values() if len(call.result["attempts"]) > 1}
-    for region, states in facts.finals.items():
-        void = {event["eventId"] for event in received(of(facts, "feed", region))
-                if event["eventType"] == "gs.expired" and not event["ops"]}
-        undone = {aggregate_of(event) for event in received(of(facts, "lots", region))
-                  if event["eventId"] in void and event["ops"]}
-        for source in ("feed", "all", "lots", "sql"):
-            copy = copy_of(received(of(facts, source, region)))
+    for region, final in finals_of(facts).items():
+        sources = [(f"{source} in {region}", received(of(facts, source, region)))
+                   for source in ("feed", "sql") if not final["snapshots"]]
+        for source, events in (*sources, *workers(facts, region, "all")):
+            copy, states = copy_of(events), final["states"]
             for name in sorted({*states, *copy}):
-                if source == "lots" and (name in retried or name in undone or name.startswith(PAYING)):
-                    continue
                 verdict.check(copy[name] == states.get(name),
-                              f"the copy from {source} in {region} has {name} as {copy[name]}, not {states.get(name)}")
+                              f"the copy from {source} has {name} as {copy[name]}, not {states.get(name)}")
+    return verdict
+
+
+def snapshots_finish(facts: Facts) -> Verdict:
+    """A region that starts empty loads a snapshot while erasures continue. No other region needs one."""
+    verdict = Verdict()
+    for start in facts.successful("start-empty"):
+        ends = [each.end for each in facts.successful("snapshot") if each.region == start.region]
+        verdict.check(bool(ends), f"the snapshot of {start.region} did not finish")
+        verdict.counts["erasures meanwhile"] += sum(start.start < each.end < max(ends, default=0)
+                                                    for each in facts.successful("erase"))
+    for region, final in finals_of(facts).items():
+        expected = sum(start.region == region for start in facts.successful("start-empty"))
+        verdict.check(final["snapshots"] == expected, f"{region} loaded {final['snapshots']} snapshots, not {expected}")
+    return verdict if verdict.counts["erasures meanwhile"] else Verdict(0, verdict.violations)
+
+
+def erased_for_good(facts: Facts) -> Verdict:
+    """An erased account is finally in no region, and a region that has reported the erasure never serves it again."""
+    verdict, reads = Verdict(), [entry for entry in facts.entries if entry.operation == "read-account"]
+    erasures = [entry for entry in facts.successful("erase") if not may_be_on_lost_disk(facts, entry)]
+    for erasure in erasures:
+        account = erasure.arguments["account"]
+        for region, final in finals_of(facts).items():
+            verdict.check(account not in final["accounts"], f"{region} finally has the erased {account}")
+        own = [read for read in reads if read.arguments["account"] == account]
+        reports = [erasure, *(read for read in own if read.result["status"] == 410)]
+        for read in own:
+            is_late = any(report.region == read.region and report.end < read.start for report in reports)
+            verdict.check(not is_late or read.outcome != OK, f"{read.region} served the erased {account} at {read.end}")
     return verdict
 
 
 JUDGES: dict[str, Callable[[Facts], Verdict]] = {
     "workers pay once": paid_once,
-    "no void expiry": no_void_expiry,
-    "final states readable": final_states_readable,
+    "each expiry paid once": expiries_paid_once,
+    "renewals hold": renewals_hold,
     "copies equal the state": copies_equal,
+    "snapshots finish": snapshots_finish,
+    "erased for good": erased_for_good,
 }
 
 
