@@ -206,7 +206,7 @@ def settle(cluster: Cluster, witness: Node, lots: set[str]) -> None:
 
     def is_decided(lot: str) -> bool:
         status, body = attempt(witness, "GET", f"/events/{lot}?limit=1000")
-        events = body.get("events", [])
+        events = [event for event in body.get("events", []) if event["eventType"] != "gs.version.skipped"]
         return status in (200, 404) and (not events or events[-1]["eventType"] == "gs.expired" or max(
             map(observer_judges.renewed_until, events)) > time.time() + KEPT_SECONDS / 2)
     patience.until("the timers and merges end", lambda: all(map(is_quiet, cluster)))
