@@ -204,10 +204,9 @@ static void test_every_change_of_saved_records_is_detected(void **state) {
 }
 
 static void test_a_malformed_note_that_is_required_is_an_error(void **state) {
-    static const char *const names[] = {GS_NOTE_IMPORT "1", GS_NOTE_FOUND "1", GS_NOTE_SUSPENDED "1",
-                                        GS_NOTE_LEFT "1",   GS_NOTE_FORK "1",  GS_NOTE_DECIDED "1",
-                                        GS_NOTE_DISMISSED,  GS_NOTE_REMAINS,   GS_NOTE_EXPIRING,
-                                        GS_NOTE_ROLLBACKS};
+    static const char *const names[] = {
+        GS_NOTE_IMPORT "1",  GS_NOTE_FOUND "1", GS_NOTE_SUSPENDED "1", GS_NOTE_LEFT "1", GS_NOTE_FORK "1",
+        GS_NOTE_DECIDED "1", GS_NOTE_DISMISSED, GS_NOTE_REMAINS,       GS_NOTE_EXPIRING, GS_NOTE_ROLLBACKS};
     struct gs_core *core = ((struct taken_out *)*state)->fixture.core;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (gs_core_note(core, names[i], gs_slice_make("\x92\x01\x91", 3)) == 0) {
