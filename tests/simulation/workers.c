@@ -1,5 +1,6 @@
 #include "tests/simulation/workers.h"
 
+#include "node/core/closing/suspension.h"
 #include "node/core/drain/drain.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/acting.h"
@@ -31,7 +32,9 @@ static bool needs_second_region(const struct sim_world *world, uint32_t node) {
     for (uint32_t i = 0; i < world->plan.nodes - (world->retired ? 1 : 0); i++) {
         const struct gs_core *core = world->nodes[node].core;
         const char *region = gs_trust_find_key(core->config.trust, &world->nodes[i].keys.public_key)->region;
-        needs = needs || (i != node && !sim_was_suspended(world, i) && gs_drain_of_region(core, region) == NULL);
+        needs = needs || (i != node && !sim_was_suspended(world, i) &&
+                          !gs_suspension_holds(core, &world->nodes[i].keys.public_key) &&
+                          gs_drain_of_region(core, region) == NULL);
     }
     return needs || gs_acting_count_others(world->nodes[node].core) > 0;
 }

@@ -77,6 +77,10 @@ bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, const 
 /* True if all aggregates that the events change are in memory. Otherwise requests the missing states. */
 bool gs_cold_has_events(struct gs_core *core, const struct gs_event *events, uint32_t count, int *ret_error);
 
+/* Schedules a retry within `ms` of the commands and batches that wait for evicted aggregates, even if no load
+ * finishes. */
+void gs_cold_retry_in(struct gs_core *core, uint64_t ms);
+
 /* Handles GS_CORE_LOADED, which delivers evicted aggregates from the store. If a load has failed, the commands that
  * wait for it fail too. Returns 0 or GS_ENOMEM. */
 int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);

@@ -236,6 +236,12 @@ static bool hold(struct gs_core *core, struct gs_command *command, const struct 
     return missing != NULL;
 }
 
+void gs_cold_retry_in(struct gs_core *core, uint64_t ms) {
+    uint64_t soon = core->mono_ms + ms;
+    bool is_set = core->cold->retry_mono_ms != 0 && core->cold->retry_mono_ms < soon;
+    core->cold->retry_mono_ms = is_set ? core->cold->retry_mono_ms : soon;
+}
+
 /* If the cell is cold, requests its state and sets `*missing` to it. `cell` may be NULL. */
 static int require_cell(struct gs_core *core, struct gs_cell *cell, const struct gs_cell **missing) {
     if (cell == NULL || cell->aggregate != NULL) {

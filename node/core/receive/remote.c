@@ -23,6 +23,7 @@
 #include "node/core/receive/untrusted.h"
 #include "node/core/receive/vouch.h"
 #include "node/core/replica.h"
+#include "node/core/state/expiry.h"
 #include "node/core/state/strip.h"
 
 #include <string.h>
@@ -95,6 +96,9 @@ static int apply_record(struct gs_core *core, struct gs_origin_state *origin, co
     }
     if (error == 0 && !gs_cold_has_events(core, events, head->count, &error)) {
         error = error != 0 ? error : GS_EGAP;
+    }
+    if (error == 0) {
+        error = gs_expiry_precede(core, head, events);
     }
     if (error == 0 && core->config.is_successor) {
         error = gs_strip_foreign(core, events, head->count, &arena, &bytes);

@@ -139,13 +139,16 @@ int gs_expiry_announce(struct gs_core *core, struct gs_cell *cell) {
     return error;
 }
 
+int gs_expiry_delete_as(struct gs_core *core, struct gs_cell *cell, const char *event_type) {
+    const int error = write_event(core, cell, event_type, (struct gs_write_change){.kind = GS_WRITE_DELETE});
+    return error != 0 ? error : gs_expiry_hide_rights(core, cell);
+}
+
 /* Up to release 0.8, the announcement itself could report the expiry. */
 int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell) {
     struct gs_expiry expiry;
     const bool is_reported = gs_expiry_find(cell, &expiry) && expiry.is_reported;
-    const char *type = is_reported ? GS_EXPIRY_DELETED_EVENT_TYPE : GS_EXPIRED_EVENT_TYPE;
-    const int error = write_event(core, cell, type, (struct gs_write_change){.kind = GS_WRITE_DELETE});
-    return error != 0 ? error : gs_expiry_hide_rights(core, cell);
+    return gs_expiry_delete_as(core, cell, is_reported ? GS_EXPIRY_DELETED_EVENT_TYPE : GS_EXPIRED_EVENT_TYPE);
 }
 
 int gs_expiry_declare_merge(struct gs_core *core) {

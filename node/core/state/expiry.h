@@ -109,7 +109,10 @@ bool gs_expiry_list_is_deleted(const struct gs_core *core, const struct gs_cell 
 /* Saves those records. Call it with each checkpoint, because a start does not replay the events before it. */
 int gs_expiry_list_keep(struct gs_core *core, struct gs_update *update);
 
-/* Applies one change of a batch that was received from a peer or is replayed at startup (expiry_apply.c). Returns 0 or
+/* Call it before a peer's batch is applied, with its aggregates in memory (expiry_apply.c). Returns 0, GS_EGAP if the
+ * batch must wait (a retry is scheduled), or a fatal error. */
+int gs_expiry_precede(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events);
+/* Applies one change of a batch that was received from a peer or is replayed at startup. Returns 0 or
  * GS_ENOMEM. */
 int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
                     const struct gs_event *event, const struct gs_delta *delta);
@@ -123,10 +126,12 @@ void gs_expiry_start(struct gs_core *core);
  * aggregate's expiry. */
 bool gs_expiry_awaits_peers(const struct gs_core *core);
 /* Announces the expiry of a hidden aggregate in memory. Returns 0, GS_EBUSY (call again after the next commit),
- * GS_EINVAL if the state does not allow the event, or a fatal error. The next function returns the same. */
+ * GS_EINVAL if the state does not allow the event, or a fatal error. The next two functions return the same. */
 int gs_expiry_announce(struct gs_core *core, struct gs_cell *cell);
 /* Deletes a hidden aggregate in memory. */
 int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell);
+/* Deletes any aggregate in memory, with an event of this type. */
+int gs_expiry_delete_as(struct gs_core *core, struct gs_cell *cell, const char *event_type);
 /* Tells the other regions whether this region's merge is paused. Call it in each step, and when the merge pauses.
  * Returns 0 or a fatal error. */
 int gs_expiry_declare_merge(struct gs_core *core);

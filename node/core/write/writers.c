@@ -45,7 +45,7 @@ static const unsigned stopped_by[GS_WRITER_COUNT] = {
     [GS_WRITER_DRAIN_COMMANDS] = DECIDES | UNSOUND,
     [GS_WRITER_SUSPENSIONS] = DECIDES | UNSOUND,
 
-    /* This responds to an event that has arrived, so it cannot wait for the end of a catch-up. */
+    /* This also finishes old reuses of ids. It responds to an event, so it cannot wait for the end of a catch-up. */
     [GS_WRITER_ERASURES] = REMOVES,
     /* A missing event may postpone the expiry, or use the revision. */
     [GS_WRITER_EXPIRY] = REMOVES | DECIDES,
