@@ -8,6 +8,7 @@
 #include "node/model/event_types.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/drains.h"
+#include "tests/simulation/homes.h"
 #include "tests/simulation/options.h"
 #include "tests/simulation/rollbacks.h"
 #include "tests/simulation/sessions.h"
@@ -700,6 +701,38 @@ static void test_a_new_incarnation_ends_the_sessions_of_the_old_one(void **state
     assert_int_equal(count_deletions(world, B), 1);
 }
 
+/* The time is that of an incarnation of region C that is not closed, so ownership passes without an event of the owner.
+ * Each of the other regions is unheard in one round. */
+static void test_the_end_of_a_drain_causes_no_second_deletion(void **state) {
+    struct sim_world *world = *state;
+    enum gs_drain_stage stage = GS_DRAIN_NONE;
+    for (uint32_t slow = A; slow <= B; slow++) {
+        const struct gs_drain_request drain = {.region = gs_slice_make(slow == A ? "region-1" : "region-0", 8)};
+        accept_write(world, C, "[{'op':'set','path':'/n','value':1},{'op':'expire','inSeconds':60}]");
+        const uint64_t at_ms = sim_session_read(world, C, "s").expires_ms;
+        sim_sessions_isolate(world, C, true);
+        begin_incarnation(world, C);
+        world->nodes[C].core->config.close_after_ms = 0;
+        sim_sessions_isolate(world, C, false);
+        sim_run(world, 3000);
+        assert_int_equal(sim_drain_request(world, &world->nodes[C], &drain, &stage), 0);
+        run_to(world, at_ms);
+        for (int ms = 0;
+             !gs_cell_find(world->nodes[C].core, gs_slice_make(SIM_THING, 5), gs_slice_make("s", 1))->announced &&
+             ms < 3000;
+             ms++) {
+            sim_run(world, 1);
+        }
+        sim_run(world, 20);
+        world->links[A][B].slow_ms = world->links[slow][C].slow_ms = 1500;
+        assert_int_equal(sim_drain_request(world, &world->nodes[C], &(struct gs_drain_request){.ends = true}, &stage),
+                         0);
+        sim_run(world, 10000);
+        assert_int_equal(count_deletions(world, A), slow + 1);
+        world->links[A][B].slow_ms = world->links[slow][C].slow_ms = 0;
+    }
+}
+
 /* --- seeded worlds --- */
 
 enum { SESSIONS = 6, ACTIONS = 400, FLOOR_PERCENT = 90 };
@@ -937,6 +970,7 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_deleted_counter_is_not_revived),
         WARM_AND_COLD(test_a_write_may_expect_the_version_of_the_deletion),
         WARM_AND_COLD(test_a_new_incarnation_changes_no_expiring_session_unnoticed),
+        cmocka_unit_test_setup_teardown(test_the_end_of_a_drain_causes_no_second_deletion, open_warm, close_world),
         WARM_AND_COLD(test_a_new_incarnation_ends_the_sessions_of_the_old_one),
         cmocka_unit_test(test_a_checkpoint_forgets_no_postponement),
         cmocka_unit_test(test_seeded_worlds),

@@ -1,21 +1,16 @@
 /* The functions through which other folders read and change the state of forks/. They only look up and record, so every
  * layer from 2 upward can call them. The headers of the modules declare them. */
 #include "node/base/assertion.h"
-#include "node/core/closing/closing.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/lost_writes.h"
 #include "node/core/forks/merge.h"
 #include "node/core/forks/private.h"
 #include "node/core/log/base.h"
-#include "node/core/log/keeping.h"
 #include "node/core/origins/merged.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
-#include "node/core/state/expiry.h"
 #include "node/model/actor.h"
-#include "node/model/event_types.h"
-#include "node/model/render/event_changes.h"
 
 #include <string.h>
 
@@ -56,12 +51,6 @@ void gs_lost_write_notice(struct gs_core *core, const struct gs_cell *cell, cons
         core->import->merge.batches.length == 0) {
         mark->arrived++;
     }
-    /* Only a deletion that follows the closing can lack the lost events. The checkpoint has the earlier records' ones.
-     */
-    if (mark != NULL && gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE) && !gs_event_announces_expiry(event) &&
-        gs_closing_find(core, &mark->writer) != NULL && core->log.position >= gs_keep_restored_position(core)) {
-        gs_expiry_list_add_deleted(core, cell);
-    }
     if ((core->import->note_count > 0 || core->stats.held > 0) &&
         gs_slice_is(gs_cell_type(cell), GS_ERASED_SUBJECT_TYPE)) {
         core->import->must_strip = true;
@@ -69,6 +58,11 @@ void gs_lost_write_notice(struct gs_core *core, const struct gs_cell *cell, cons
     if (!core->mode.recovering && gs_slice_is(event->event_type, GS_MERGE_EVENT_TYPE)) {
         gs_ack_schedule(core, 0); /* the merge waits for it */
     }
+}
+
+const gs_origin *gs_lost_write_find_writer(const struct gs_core *core, const struct gs_cell *cell) {
+    const struct gs_lost_mark *mark = find_pending_mark(core, cell);
+    return mark != NULL ? &mark->writer : NULL;
 }
 
 bool gs_lost_write_is_awaited(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {

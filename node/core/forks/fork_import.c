@@ -31,6 +31,7 @@
 #include "node/core/write/writers.h"
 #include "node/model/actor.h"
 #include "node/model/command.h"
+#include "node/model/event_types.h"
 #include "node/model/internal_types.h"
 
 #include <globalstate/expiry.h>
@@ -75,10 +76,10 @@ static bool has_own_change(const struct gs_core *core, const struct gs_event *ev
 }
 
 /* Acknowledgements say what a life had applied that has ended, and what nodes decide about origins they decide anew;
- * decisions about forks have counted. */
+ * decisions about forks have counted. An expiry is repeated by its owner. */
 bool gs_import_is_worth_writing(const struct gs_core *core, const struct gs_event *event) {
     static const char quarantine[] = GS_QUARANTINE_TYPE;
-    if (!has_own_change(core, event)) {
+    if (!has_own_change(core, event) || gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE)) {
         return false;
     }
     struct gs_slice type = event->changes[0].aggregate_type;
@@ -465,6 +466,17 @@ static bool has_home(const struct gs_core *core, const struct gs_event *event) {
     return any;
 }
 
+/* The owner may be deleting such an aggregate, and the write would survive that. */
+static bool meets_announcement(const struct gs_core *core, const struct gs_event *event) {
+    bool any = false;
+    for (uint32_t i = 0; i < event->change_count && !any; i++) {
+        const struct gs_cell *cell =
+            gs_cell_find(core, event->changes[i].aggregate_type, event->changes[i].aggregate_id);
+        any = cell != NULL && cell->announced;
+    }
+    return any;
+}
+
 static void refuse(struct gs_core *core, struct gs_import_item *item, int error, const char *detail) {
     struct gs_import *import = core->import;
     import->refused += item->error == 0 ? 1 : 0;
@@ -500,6 +512,10 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
             refuse(core, item, GS_EHOME,
                    "the event changes an aggregate that has a home, and the home has continued without the event: "
                    "submit the write again if it is still needed");
+            continue;
+        }
+        if (meets_announcement(core, event)) {
+            refuse(core, item, GS_EOVERLOADED, "the event changes an expired aggregate that is not deleted yet");
             continue;
         }
         error = gs_import_make_write(core, &head, event, &command->arena, &writes[command->request.write.count]);

@@ -22,6 +22,8 @@ const char *gs_lost_write_explain(const struct gs_core *core, const struct gs_ev
 
 /* Call it for every event that is applied to `cell`. */
 void gs_lost_write_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event);
+/* Returns the origin of the aggregate's first event that may still be merged, or NULL. */
+const gs_origin *gs_lost_write_find_writer(const struct gs_core *core, const struct gs_cell *cell);
 /* True if an event that may still be merged changes the aggregate. */
 bool gs_lost_write_is_awaited(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
 

@@ -29,7 +29,7 @@
 #include "node/core/show/trouble_text.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/left_behind.h"
-#include "node/core/state/expiry.h"
+#include "node/core/state/expiry_acks.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -542,15 +542,23 @@ static void add_overdue_timers(struct list *list) {
 static void add_awaited_expiry(struct list *list, const struct gs_trust_entry *peer) {
     const struct gs_core *core = list->core;
     const uint32_t count = gs_expiry_waiting_count(core);
-    const bool waits = count > 0 && gs_acting_counts(core, peer) && !gs_relay_reaches(core, &peer->key);
+    const bool is_unnoticed = !core->mode.catching_up && gs_expiry_find_unaware(core) != NULL;
+    const bool waits =
+        (count > 0 || is_unnoticed) && gs_acting_counts(core, peer) && !gs_relay_reaches(core, &peer->key);
     struct gs_trouble *trouble = waits ? add(list, "expiry_waits", peer->region) : NULL;
     if (trouble == NULL) {
         return;
     }
     trouble->patience_ms = UNCONFIRMED_MS;
-    DETAIL(trouble,
-           "expired aggregates wait for %s, so gs.expired is delayed and their ids cannot be reused: currently %u",
-           peer->region, (unsigned)count);
+    if (is_unnoticed) {
+        DETAIL(trouble,
+               "writes to aggregates with an expiry time are rejected until %s has acknowledged this region's start",
+               peer->region);
+    } else {
+        DETAIL(trouble,
+               "expired aggregates wait for %s, so gs.expired is delayed and their ids cannot be reused: currently %u",
+               peer->region, (unsigned)count);
+    }
     if (gs_acting_count_others(core) > 1) {
         REMEDY(trouble, "start or reconnect %s, or stop it and run globalstate suspend %s --stopped", peer->region,
                peer->region);

@@ -115,6 +115,7 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_ev
     gs_waits_notice(core, delta);
     gs_turns_notice(core, cell, delta);
     gs_lost_write_notice(core, cell, event);
+    gs_expiry_list_notice(core, cell, event);
     gs_takeover_notice(core, delta);
     gs_strikes_notice(core, delta);
     gs_keepers_notice(core, cell, delta);

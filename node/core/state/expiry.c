@@ -234,7 +234,9 @@ static int advance_one(struct gs_core *core, struct gs_cell *cell) {
     }
     const bool needs_acks = expiry.is_announced || gs_expiry_needs_acks(core, gs_cell_type(cell));
     if (needs_acks && !is_new && !(is_owner && gs_expiry_is_acknowledged(core, cell))) {
-        return gs_expiry_await_acks(core, cell, &expiry);
+        const struct gs_head setter = {.origin = expiry.set.origin, .seq = 1};
+        const int error = is_owner ? 0 : gs_vector_set(&core->expiries->acks.foreign, &setter);
+        return error != 0 ? error : gs_expiry_await_acks(core, cell, &expiry);
     }
     const int error = needs_acks && is_new ? gs_expiry_announce(core, cell) : gs_expiry_delete(core, cell);
     if (error != 0 && error != GS_EINVAL) {
@@ -331,6 +333,7 @@ void gs_expiry_close(struct gs_core *core) {
     gs_vector_close(&core->expiries->acks.next);
     gs_vector_close(&core->expiries->acks.stable);
     gs_vector_close(&core->expiries->acks.foreign);
+    gs_vector_close(&core->expiries->acks.handovers);
     gs_buffer_close(&core->expiries->list);
     *core->expiries = (struct gs_expiries){0};
 }

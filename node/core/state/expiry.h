@@ -103,8 +103,9 @@ int gs_expiry_list_save(struct gs_core *core, struct gs_update *update); /* the 
 int gs_expiry_list_review(struct gs_core *core); /* removes it unless a merge is pending; 0 or GS_ENOMEM */
 int gs_expiry_list_recover(struct gs_core *core, const char *name, struct gs_slice bytes); /* as gs_core_note */
 uint64_t gs_expiry_list_find(const struct gs_core *core, const struct gs_cell *cell, bool remains);
-/* Records that an expiry has deleted an aggregate whose lost writes are still to be merged, and searches for that. */
-void gs_expiry_list_add_deleted(struct gs_core *core, const struct gs_cell *cell);
+/* Call it for each applied event. It records that an expiry has deleted an aggregate whose lost writes are still to be
+ * merged. The next function searches for that. */
+void gs_expiry_list_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event);
 bool gs_expiry_list_is_deleted(const struct gs_core *core, const struct gs_cell *cell);
 /* Saves those records. Call it with each checkpoint, because a start does not replay the events before it. */
 int gs_expiry_list_keep(struct gs_core *core, struct gs_update *update);

@@ -1,7 +1,6 @@
 #include "node/core/state/expiry_acks.h"
 
 #include "node/base/assertion.h"
-#include "node/core/closing/closing.h"
 #include "node/core/drain/drain.h"
 #include "node/core/forks/merge.h"
 #include "node/core/home/home.h"
@@ -51,12 +50,16 @@ bool gs_expiry_is_owner(const struct gs_core *core, const struct gs_cell *cell, 
 
 const char *gs_expiry_find_unaware(const struct gs_core *core) {
     const char *unaware = NULL;
+    if (gs_origin_equal(&core->expiries->acks.acknowledged, &core->origins.self->origin)) {
+        return NULL;
+    }
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         if (!gs_acting_counts(core, trusted)) {
             continue;
         }
         if (gs_vector_seq(&gs_acting_origin(core, &trusted->key)->witnessed, &core->origins.self->origin) > 0) {
+            core->expiries->acks.acknowledged = core->origins.self->origin;
             return NULL;
         }
         unaware = trusted->region;
@@ -82,12 +85,11 @@ bool gs_expiry_any_member_is_merging(const struct gs_core *core) {
 }
 
 /* Lists the events that an acting member has acknowledged. None count until it has also acknowledged this origin and
- * the latest closing, because it may have a deletion by the previous owner. */
+ * every drain and closing, because it may have a deletion by the previous owner. */
 static int list_acknowledged(const struct gs_core *core, const gs_public_key *key, struct gs_vector *ret_vector) {
-    const struct gs_closed *closed = gs_closing_closed_count(core) > 0 ? gs_closing_latest(core) : NULL;
     const int error = gs_stable_shown(core, gs_acting_origin(core, key), ret_vector);
     if (gs_expiry_member_is_merging(core, key) || gs_vector_seq(ret_vector, &core->origins.self->origin) == 0 ||
-        (closed != NULL && gs_vector_seq(ret_vector, &closed->by) < closed->seq)) {
+        gs_vector_lacking(ret_vector, &core->expiries->acks.handovers) > 0) {
         ret_vector->count = 0;
     }
     return error;
@@ -138,25 +140,6 @@ int gs_expiry_acks_refresh(struct gs_core *core) {
         acks->next = (struct gs_vector){0};
         acks->ended++;
     }
-    return error;
-}
-
-int gs_expiry_acks_add(struct gs_core *core, const struct gs_cell *cell, const struct gs_expiry *expiry,
-                       uint64_t *ret_round) {
-    GS_ASSERT(cell->aggregate != NULL);
-    const struct gs_context *context = gs_aggregate_context(cell->aggregate);
-    struct gs_expiry_acks *acks = &core->expiries->acks;
-    if (!core->mode.recovering && !gs_expiry_is_owner(core, cell, expiry)) {
-        *ret_round = UINT64_MAX;
-        return gs_vector_set(&acks->foreign, &(struct gs_head){.origin = expiry->set.origin, .seq = 1});
-    }
-    int error = 0;
-    for (uint32_t i = 0; i < context->count && error == 0; i++) {
-        const gs_origin *origin = &context->entries[i].origin;
-        const struct gs_head head = {.origin = *origin, .seq = gs_context_seq(context, origin)};
-        error = gs_vector_seq(&acks->next, origin) < head.seq ? gs_vector_set(&acks->next, &head) : 0;
-    }
-    *ret_round = acks->ended + 2;
     return error;
 }
 

@@ -10,7 +10,7 @@
  *
  * An owner may not know of a new origin, so such an origin changes an expiring aggregate only after an acting member
  * has acknowledged it. That member has either passed on the announcement by then, or shows the new origin to the owner
- * with its own acknowledgment. A merge begins with the same exchange.
+ * with its own acknowledgment. A merge begins with such an exchange too.
  *
  * Hidden aggregates wait in *rounds*. A round has one version vector for all of its aggregates, so the wait needs
  * neither their states nor any work for each of them. Those of other owners wait until an owner may have changed. */
@@ -31,7 +31,9 @@ struct gs_expiry_acks {
     uint64_t ended;                 /* the number of rounds that have ended */
     struct gs_vector running, next; /* owned; the events that the next two rounds wait for */
     struct gs_vector stable;        /* owned; the acknowledged events, as of gs_expiry_acks_refresh */
-    struct gs_vector foreign;       /* owned; the origins that set the times of those other owners' aggregates */
+    struct gs_vector foreign;       /* owned; origins whose expiries another region was last found to own */
+    struct gs_vector handovers;     /* owned; the events of drains and closings */
+    gs_origin acknowledged;         /* the last origin of this region that an acting member has acknowledged */
     uint64_t refresh_mono_ms;       /* when the rounds are next advanced */
     bool have_homes_changed;        /* a type may have got homes since the last refresh */
     bool must_retract;              /* this region's /merging may be set */
@@ -51,9 +53,6 @@ int gs_expiry_acks_refresh(struct gs_core *core);
 /* For the remaining functions, the aggregate must be in memory. */
 /* True if this region owns the expiry of an aggregate that has no home elsewhere. */
 bool gs_expiry_is_owner(const struct gs_core *core, const struct gs_cell *cell, const struct gs_expiry *expiry);
-/* Chooses the key of the aggregate in `waiting`, and adds its events to that round. Returns 0 or GS_ENOMEM. */
-int gs_expiry_acks_add(struct gs_core *core, const struct gs_cell *cell, const struct gs_expiry *expiry,
-                       uint64_t *ret_round);
 /* True if every acting member had acknowledged all events of the aggregate at the last refresh. */
 bool gs_expiry_is_acknowledged(const struct gs_core *core, const struct gs_cell *cell);
 /* Returns the region of an acting member whose acknowledgment is missing, or NULL. */

@@ -1,10 +1,15 @@
 /* The facts about expiry that the states do not show. An entry has an aggregate's hash and a time. */
 #include "gossip/bytes.h"
+#include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
+#include "node/core/forks/lost_writes.h"
 #include "node/core/forks/merge.h"
+#include "node/core/log/keeping.h"
 #include "node/core/replica.h"
 #include "node/core/state/private.h"
+#include "node/model/event_types.h"
 #include "node/model/manifest.h"
+#include "node/model/render/event_changes.h"
 
 #include <globalstate/json.h>
 
@@ -116,18 +121,26 @@ uint64_t gs_expiry_list_find(const struct gs_core *core, const struct gs_cell *c
     return entry != NULL ? gs_get_be(entry + HASH_BYTES, 8) : remains || list->length < LIST_BYTES_MAX ? UINT64_MAX : 0;
 }
 
-void gs_expiry_list_add_deleted(struct gs_core *core, const struct gs_cell *cell) {
+/* Only a deletion that follows the closing can lack the lost events. The note has those before the checkpoint. */
+void gs_expiry_list_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event) {
+    const gs_origin *writer = gs_lost_write_find_writer(core, cell);
     struct gs_buffer *list = &core->expiries->list;
     uint8_t entry[ENTRY_BYTES];
-    if (gs_expiry_list_is_deleted(core, cell)) {
+    if (writer == NULL || !gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE) || gs_event_announces_expiry(event) ||
+        gs_closing_find(core, writer) == NULL || core->log.position < gs_keep_restored_position(core) ||
+        gs_expiry_list_is_deleted(core, cell)) {
         return;
     }
     write_entry(cell->entry.key, DELETED, 0, list);
-    uint8_t *place = list->bytes + list->length - ENTRY_BYTES;
-    memcpy(entry, place, ENTRY_BYTES);
-    for (; place > list->bytes && compare(place - ENTRY_BYTES, entry) > 0; place -= ENTRY_BYTES) {
-        memcpy(place, place - ENTRY_BYTES, ENTRY_BYTES);
+    uint8_t *const last = list->bytes + list->length - ENTRY_BYTES;
+    uint8_t *place = list->bytes;
+    memcpy(entry, last, ENTRY_BYTES);
+    for (size_t count = list->length / ENTRY_BYTES - 1; count > 0;) {
+        const bool is_later = compare(place + count / 2 * ENTRY_BYTES, entry) < 0;
+        place += is_later ? (count / 2 + 1) * ENTRY_BYTES : 0;
+        count = is_later ? count - count / 2 - 1 : count / 2;
     }
+    memmove(place + ENTRY_BYTES, place, (size_t)(last - place));
     memcpy(place, entry, ENTRY_BYTES);
     core->expiries->is_list_unsaved = true;
 }

@@ -3,6 +3,7 @@
 #include "node/base/assertion.h"
 #include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
+#include "node/core/home/home.h"
 #include "node/core/index/indexes.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
@@ -73,11 +74,27 @@ int gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
     return enqueue(core, cell, false, at_ms);
 }
 
+static int add_events(struct gs_vector *vector, const struct gs_cell *cell) {
+    GS_ASSERT(cell->aggregate != NULL);
+    const struct gs_context *context = gs_aggregate_context(cell->aggregate);
+    int error = 0;
+    for (uint32_t i = 0; i < context->count && error == 0; i++) {
+        const gs_origin *origin = &context->entries[i].origin;
+        const struct gs_head head = {.origin = *origin, .seq = gs_context_seq(context, origin)};
+        error = gs_vector_seq(vector, origin) < head.seq ? gs_vector_set(vector, &head) : 0;
+    }
+    return error;
+}
+
 int gs_expiry_await_acks(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry) {
     GS_ASSERT(cell->expired);
-    uint64_t round = 0;
-    const int error = gs_expiry_acks_add(core, cell, expiry, &round);
-    return error != 0 ? error : enqueue(core, cell, true, round);
+    struct gs_expiry_acks *acks = &core->expiries->acks;
+    if (gs_vector_seq(&acks->foreign, &expiry->set.origin) > 0 &&
+        gs_home_step_of(core, gs_cell_type(cell)) != GS_HOME_OWNED) {
+        return enqueue(core, cell, true, UINT64_MAX);
+    }
+    const int error = add_events(&acks->next, cell);
+    return error != 0 ? error : enqueue(core, cell, true, acks->ended + 2);
 }
 
 int gs_expiry_release(struct gs_core *core, uint32_t limit) {
@@ -152,7 +169,11 @@ static int schedule(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) 
 int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell) {
     struct gs_expiry expiry = {0};
     const uint64_t at_ms = gs_expiry_find(cell, &expiry) ? expiry.at_ms : 0;
-    core->expiries->acks.have_homes_changed |= gs_slice_is(gs_cell_type(cell), GS_HOMES_TYPE);
+    struct gs_expiry_acks *acks = &core->expiries->acks;
+    acks->have_homes_changed |= gs_slice_is(gs_cell_type(cell), GS_HOMES_TYPE);
+    if (gs_slice_is(gs_cell_type(cell), GS_ORIGIN_TYPE) && add_events(&acks->handovers, cell) != 0) {
+        return GS_ENOMEM;
+    }
     cell->announced = expiry.is_announced;
     if (expiry.is_announced) {
         mark(core, cell, true);

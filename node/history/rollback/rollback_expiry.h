@@ -5,7 +5,7 @@
  * rights. Canceling one of these deletions does the same. A void announcement has no such events.
  *
  * An aggregate whose announcement is in effect counts as deleted. A plan that restores it starts from a prediction of
- * the deletion. The core validates that plan, deletes the aggregate, and reports a version conflict, so that the next
+ * the deletion. The core validates that plan, waits for the deletion, and reports a version conflict, so that the next
  * plan cancels a real deletion. Any other plan has no operations. If a renewal then revives the aggregate, it was
  * concurrent with the rollback, and a repair follows (node/verdicts/repair.h). */
 #ifndef GS_NODE_HISTORY_ROLLBACK_ROLLBACK_EXPIRY_H
