@@ -1,4 +1,4 @@
-"""Expected failures of replication, each with a seed of the simulator that needs its exemption."""
+"""Expected failures of replication, each with a scenario or a seed of the simulator."""
 from expected_failures.entry import expected_failure
 from expected_failures.programs import Programs
 from expected_failures.stage import expect
@@ -39,3 +39,13 @@ def snapshot_hides_violation(programs: Programs) -> None:
     wrong=["one-launch: a majority has begun a second cluster"], runs_programs=True)
 def empty_majority_begins_anew(programs: Programs) -> None:
     expect_pass(programs, 112, "shipped,staged,await", "--homes", "--nodes", "3")
+
+
+@expected_failure(
+    "A resumed snapshot does not count a write that reached an erased aggregate between two attempts.",
+    wrong=["keep: node 2 has another thing/p0 from what it kept than from its log"], runs_programs=True)
+def resumed_snapshot_misses_version(programs: Programs) -> None:
+    output = programs.run("tests/simulation/test_erasure", "--resumed")
+    failures = output.find(r'"(keep: .*)" != ""$')
+    assert failures or output.status == 0, output.text
+    expect(failures, [])

@@ -223,12 +223,6 @@ static int add_digest(void *context, struct gs_slice type, struct gs_slice id, u
     return error;
 }
 
-/* A snapshot's root does not cover the version of an erased aggregate (node/core/snapshot/README.md). */
-static int add_snapshot_digest(void *context, struct gs_slice type, struct gs_slice id, uint64_t version,
-                               const struct gs_aggregate *aggregate) {
-    return add_digest(context, type, id, gs_aggregate_is_erased(aggregate) ? 1 : version, aggregate);
-}
-
 static int dump(void *context, struct gs_slice type, struct gs_slice id, uint64_t version,
                 const struct gs_aggregate *aggregate) {
     struct gs_buffer json = {0};
@@ -265,7 +259,7 @@ void sim_check_agreement(struct sim_world *world) {
         if (core == NULL || is_ahead(core)) {
             continue;
         }
-        if (gs_core_visit(core, world->installed > 0 ? add_snapshot_digest : add_digest, digests[i]) != 0) {
+        if (gs_core_visit(core, add_digest, digests[i]) != 0) {
             sim_fail(world, "node %u: an aggregate does not encode", i);
         }
         for (uint32_t j = 0; j < i; j++) {

@@ -242,9 +242,7 @@ static int compare_one(void *context, struct gs_slice type, struct gs_slice id, 
     struct gs_buffer right = {0};
     (void)gs_aggregate_encode(aggregate, GS_ENCODE_CANONICAL, &left); /* one may be cleaned up, the other not yet */
     (void)gs_aggregate_encode(comparing->aggregate, GS_ENCODE_CANONICAL, &right);
-    /* A snapshot's root does not cover the version of an erased aggregate (node/core/snapshot/README.md). */
-    const bool may_differ = comparing->world->installed > 0 && gs_aggregate_is_erased(aggregate);
-    comparing->found = (version == comparing->version || may_differ) && left.length == right.length &&
+    comparing->found = version == comparing->version && left.length == right.length &&
                        memcmp(left.bytes, right.bytes, left.length) == 0;
     gs_buffer_close(&left);
     gs_buffer_close(&right);

@@ -283,13 +283,14 @@ test('simulation-logs', executable(
   kwargs: unoptimized_test,
 ), suite: 'simulation', timeout: 120)
 
-test('simulation-erasure', executable(
+test_erasure = executable(
   'test_erasure',
   files('test_erasure.c'),
   link_with: simulation,
   dependencies: [core, verdicts, test_batches, cmocka],
   kwargs: unoptimized_test,
-), suite: 'simulation', timeout: 600)
+)
+test('simulation-erasure', test_erasure, suite: 'simulation', timeout: 600)
 
 test('simulation-turns', executable(
   'test_turns',

@@ -1,7 +1,7 @@
 /* Erasure between regions: scenarios that stage one race each, and seeded runs in which aggregates are written and
  * erased under the simulator's faults, forks and retention.
  *
- * usage: test_erasure [RUNS [FIRST_SEED]] */
+ * usage: test_erasure [RUNS [FIRST_SEED] | --resumed] */
 #include "node/core/check.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/show/trouble.h"
@@ -471,8 +471,7 @@ static void test_a_late_second_region_does_not_contradict_the_sender(void **stat
     finish_snapshot(world, 1);
 }
 
-/* The late write changes the aggregate's version, but not its leaf. The sender therefore gives that version, and the
- * receiver counts the write again. */
+/* The late write changes the aggregate's version, but not its leaf. The receiver must count it only once. */
 static void test_an_erased_aggregate_changes_during_a_snapshot(void **state) {
     struct sim_world *world = open_aged(CROWD);
     (void)state;
@@ -488,6 +487,27 @@ static void test_an_erased_aggregate_changes_during_a_snapshot(void **state) {
     sim_sessions_isolate(world, C, false);
     RUN_UNTIL(world, 60000, is_whole(world));
     sim_sessions_restart(world, C);
+    finish_snapshot(world, 1);
+}
+
+/* The receiver retains the aggregate's chunk from before the late write, because the next root has the same leaf
+ * (expected failure resumed_snapshot_misses_version). */
+static void test_an_erased_aggregate_changes_between_attempts(void **state) {
+    struct sim_world *world = open_aged(CROWD);
+    (void)state;
+    world->links[A][B].slow_ms = 5000;
+    erase(world, A, "p0");
+    assert_int_equal(sim_session_write(world, B, "p0", NAME("late")), 0);
+    assert_int_equal(begin_snapshot(world, 1U << B), A);
+    RUN_UNTIL(world, 3000, transfer(world)->done_leaves == transfer(world)->root.leaves);
+    gs_bootstrap_peer_down(world->nodes[C].core, transfer(world)->link);
+    world->nodes[C].core->bootstrap->retry_mono_ms = UINT64_MAX;
+    world->links[A][B].slow_ms = 0;
+    RUN_UNTIL(world, 10000, gs_cell_find(world->nodes[A].core, text(SIM_THING), text("p0"))->version == 3);
+    world->nodes[C].core->bootstrap->retry_mono_ms = 0;
+    RUN_UNTIL(world, 60000, world->installed == 1);
+    sim_sessions_isolate(world, C, false);
+    RUN_UNTIL(world, 60000, is_whole(world));
     finish_snapshot(world, 1);
 }
 
@@ -682,6 +702,10 @@ int main(int argc, char **argv) {
         cmocka_unit_test(test_a_slow_receiver_delays_no_erasure_for_ever),
         cmocka_unit_test(test_seeded_runs),
     };
+    const struct CMUnitTest resumed[] = {cmocka_unit_test(test_an_erased_aggregate_changes_between_attempts)};
+    if (argc == 2 && strcmp(argv[1], "--resumed") == 0) {
+        return sodium_init() < 0 ? 1 : cmocka_run_group_tests(resumed, NULL, NULL);
+    }
     if (!sim_options_read(&argc, argv)) {
         return 2;
     }

@@ -4,8 +4,10 @@
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/confirmation.h"
+#include "node/core/snapshot/giving.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/snapshot/private.h"
+#include "node/core/state/cells.h"
 
 bool gs_bootstrap_is_active(const struct gs_core *core) {
     return core->bootstrap->active;
@@ -38,4 +40,25 @@ bool gs_left_behind_is_rejoining(const struct gs_core *core) {
 
 bool gs_left_behind_lacks_purged_events(const struct gs_core *core) {
     return core->left_behind->gone_mono_ms != 0;
+}
+
+const struct gs_giving_erased *gs_giving_find_erased(const struct gs_giving *giving, struct gs_slice name) {
+    for (uint32_t i = 0; i < giving->erased_count; i++) {
+        if (gs_slice_compare(giving->erased[i].cell->entry.key, name) == 0) {
+            return &giving->erased[i];
+        }
+    }
+    return NULL;
+}
+
+void gs_givings_note_erased(struct gs_core *core, const struct gs_cell *cell) {
+    for (int i = 0; i < GS_COMPARES_MAX; i++) {
+        const struct gs_comparison *c = gs_compares_at(core, i);
+        struct gs_giving *giving = c != NULL ? c->giving : NULL;
+        if (giving != NULL && giving->written && gs_giving_find_erased(giving, cell->entry.key) == NULL) {
+            (void)gs_array_grow(NULL, &giving->erased, giving->erased_count, &giving->erased_capacity, 8,
+                                sizeof *giving->erased);
+            giving->erased[giving->erased_count++] = (struct gs_giving_erased){cell, cell->version, cell->updated};
+        }
+    }
 }

@@ -32,6 +32,7 @@ void gs_giving_free(struct gs_giving *giving) {
     if (giving != NULL) {
         drop_leaves(giving);
         free(giving->leaves);
+        free(giving->erased);
         gs_buffer_close(&giving->besides);
         gs_buffer_close(&giving->large);
         free(giving);
@@ -177,7 +178,10 @@ static int make_chunk(struct gs_core *core, struct gs_comparison *c, struct gs_b
     gs_write_array(body, 4 * giving->leaf_count);
     for (uint32_t i = 0; i < giving->leaf_count; i++) {
         const struct gs_giving_leaf *leaf = &giving->leaves[i];
-        gs_snapshot_write_leaf(leaf->name, leaf->version, leaf->updated,
+        const struct gs_giving_erased *erased = gs_giving_find_erased(giving, leaf->name);
+        const bool was_erased = erased != NULL && gs_erasure_is_in_tree(core, erased->cell, &c->tree);
+        gs_snapshot_write_leaf(leaf->name, was_erased ? erased->version : leaf->version,
+                               was_erased ? erased->updated : leaf->updated,
                                gs_slice_make(leaf->state.bytes, leaf->state.length), body);
     }
     drop_leaves(giving);

@@ -12,6 +12,8 @@
 #include "gossip/snapshot.h"
 #include "node/core/compare/compare.h"
 
+struct gs_cell;
+
 enum {
     GS_GIVINGS_MAX = 4,
     GS_GIVING_BESIDES_MAX = 64 * 1024 * 1024, /* of what a start needs besides the states */
@@ -25,6 +27,13 @@ struct gs_giving_leaf {
     struct gs_buffer state; /* owned */
 };
 
+/* An erased aggregate before its first change after the root. Such a change leaves the aggregate's leaf as it is. */
+struct gs_giving_erased {
+    const struct gs_cell *cell;
+    uint64_t version;
+    gs_hlc updated;
+};
+
 struct gs_giving {
     bool written;                                     /* `besides` is */
     bool lacks_keys;                                  /* some idempotency keys could not be read for it */
@@ -32,6 +41,8 @@ struct gs_giving {
     gs_hash root_hash;                                /* names the snapshot in its chunks */
     struct gs_compare_prefix next[GS_SNAPSHOT_AHEAD]; /* chunks that were asked for meanwhile, the oldest first */
     uint32_t next_count;
+    struct gs_giving_erased *erased; /* owned */
+    uint32_t erased_count, erased_capacity;
     /* The chunk in the making. */
     struct gs_compare_prefix prefix;
     struct gs_giving_leaf *leaves; /* owned */
@@ -49,6 +60,10 @@ int gs_giving_question(struct gs_core *core, struct gs_peer_state *peer, const s
                        struct gs_update *update);
 /* Memory is what a tree taken now says: snapshots that wait for one write down the rest. */
 int gs_givings_sealed(struct gs_core *core, const struct gs_digest_tree *tree);
+/* Call before a change is applied to an erased aggregate. */
+void gs_givings_note_erased(struct gs_core *core, const struct gs_cell *cell);
+/* Returns NULL if no such change has been noted for the aggregate. */
+const struct gs_giving_erased *gs_giving_find_erased(const struct gs_giving *giving, struct gs_slice name);
 /* The session has its tree. */
 int gs_giving_root(struct gs_core *core, struct gs_comparison *c, struct gs_update *update);
 int gs_giving_rebuilt(struct gs_core *core, struct gs_comparison *c, const struct gs_rebuild_slot *slot,

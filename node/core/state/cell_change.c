@@ -26,6 +26,7 @@
 #include "node/core/rules/readers.h"
 #include "node/core/rules/rules.h"
 #include "node/core/rules/unchecked.h"
+#include "node/core/snapshot/giving.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
 #include "node/core/state/erasure.h"
@@ -96,6 +97,7 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_ev
     if (cell->erased) { /* no module may derive anything from a write that was concurrent with the erasure */
         absorbed = (struct gs_delta){.origin = delta->origin, .seq = delta->seq, .clock = delta->clock, .erases = true};
         delta = &absorbed;
+        gs_givings_note_erased(core, cell);
     }
     struct gs_readers_watch readers =
         gs_readers_watch(core, gs_rules_find(core, gs_cell_type(cell)), gs_cell_type(cell), gs_cell_id(cell),
