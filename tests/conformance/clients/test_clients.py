@@ -773,7 +773,9 @@ def main(program, name, *cases):
     with tempfile.TemporaryDirectory(prefix="gs-driver-") as directory:
         Case.program = ShardCase.program = MaintenanceCase.program = build(name, directory)
         ShardCase.node_program = MaintenanceCase.node_program = program
-        with Cluster(program, network=Network()) as Case.cluster, contextlib.ExitStack() as stack:
+        # The last take of each worker outlives its case, and a take waits only within a quarter of the threads.
+        with (Cluster(program, network=Network(), GS_HTTP_THREADS="256") as Case.cluster,
+              contextlib.ExitStack() as stack):
             Case.cluster.wait_linked()
             Case.cluster.wait_converged()
             for node in Case.cluster:
