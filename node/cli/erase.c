@@ -184,9 +184,19 @@ static int send_to_all(struct gs_shards *shards, const char *path, const struct 
     return gs_shards_finish(shards, GS_SHARDS_REPEAT);
 }
 
+static void print_wait(struct gs_slice progress) {
+    const struct gs_slice cause = gs_map_text(progress, "waitsFor");
+    if (cause.length > 0) {
+        gs_print("The removal from disk waits until one of these regions has %s: ",
+                 gs_slice_is(cause, "snapshot") ? "loaded its snapshot" : "received the erasure");
+        gs_show_print_json(progress, "awaitedRegions", "\n");
+    }
+}
+
 static int erase_aggregate(const char *name, const char *reason, struct gs_shards *shards, bool json) {
     char path[GS_AGGREGATE_PATH_SIZE];
     struct gs_cli_client client = {.shards = shards, .reports_body = true};
+    struct gs_cli_client progress = {.shards = shards};
     struct gs_buffer body = {0};
     if (!gs_aggregate_path(name, "erase", path)) {
         return 2;
@@ -199,6 +209,9 @@ static int erase_aggregate(const char *name, const char *reason, struct gs_shard
         status = gs_shards_select_one(shards);
     }
     status = status != 0 ? status : call(&client, path, &body);
+    if (status == 0 && !json) {
+        (void)gs_cli_send(&progress, "GET", NULL, "%s", path); /* the erasure has succeeded, whatever the response */
+    }
     if (status == 0 && shards->option == NULL && gs_show_flag(client.json, "needsAllShards")) {
         status = send_to_all(shards, path, &body);
     }
@@ -211,8 +224,10 @@ static int erase_aggregate(const char *name, const char *reason, struct gs_shard
             gs_shard_print_label(shards->current);
         }
         gs_print("%s is erased; GET %s reports each region's progress on disk\n", name, path);
+        print_wait(progress.json);
     }
     gs_buffer_close(&body);
+    gs_cli_client_close(&progress);
     gs_cli_client_close(&client);
     return status;
 }

@@ -90,6 +90,8 @@ async function readProgress(path, signal) {
 const details = (progress) => [
   progress.erasedAt && h("p", null, `Erased${progress.erasedBy ? ` by ${progress.erasedBy}` : ""} at ${time(progress.erasedAt)}. Reason: `, h("bdi", null, progress.reason)),
   h("p", { role: "status" }, progress.status === "completed" ? `The removal from disk is complete in ${progress.region}.` : `The removal from disk is running in ${progress.region}.`),
+  progress.waitsFor && h("p", null, `It waits until ${progress.awaitedRegions.join(" or ") || "another region"} has `,
+    progress.waitsFor === "snapshot" ? "loaded its snapshot." : "received the erasure."),
   progress.needsAllShards && (!shard.isRouter || progress.missing.length > 0) && h("p", { class: "warn" },
     shard.isRouter ? `The erasure is not confirmed by ${named(progress.missing)}.` : `This covers only shard ${shard.index}.`,
     " After a split, every shard needs the erasure. Run ", h("code", null, "globalstate erase"), " against the router."),

@@ -185,6 +185,9 @@ class Regions(Case):
             eu.start()
             status = wait_for("the hold continues", lambda: "waitsFor" in (found := self.status(eu)) and found)
             self.assertEqual((status["status"], status["waitsFor"]), ("running", "second_region"))
+            repeated = cluster.run("erase", "hero/gone", "--url", f"http://127.0.0.1:{eu.http_port}",
+                                   "--token-file", cluster.token_file)
+            self.assertIn(f'has received the erasure: ["{US}"]', repeated.stdout)
             self.assertIn("gone", marks_in_files(eu))
             for path in ("/state/hero", "/events?limit=1000", "/events/hero/gone", "/conflicts",
                          "/state/hero/gone?atVersion=1", "/state/hero/gone/export"):
