@@ -152,6 +152,7 @@ FURTHER_CASES += [
     ("GlobalStateProblem", [problem("fenced"), problem("suspended", "us")], False),
     ("GlobalStateProblem", [problem("job_failing")], False),
     ("GlobalStateProblem", [problem("subscription_gap")], False),
+    ("GlobalStateProblem", [problem("old_log")], False),
     ("GlobalStateWritesLost", [gauge("gs_fork_import_refused", 0, 3)], False),
     ("GlobalStateProblem", [problem("writes_lost", "eu")], False),
     ("GlobalStateProblem", [problem("unfenced")], True),
