@@ -79,7 +79,7 @@ void gs_waits_add(struct gs_core *core, struct gs_command *command, struct gs_up
                                                                     : command->progress.write.until_mono_ms;
         wait->deadline_mono_ms = earlier(wait->deadline_mono_ms, earlier(timeout, core->mono_ms + GS_WAIT_RETRY_MS));
     }
-    if (line == GS_LINE_REGIONS || line == GS_LINE_STORED) {
+    if (line == GS_LINE_REGIONS || line == GS_LINE_STORED || wait->reason == GS_WAIT_EXPIRY) {
         (void)gs_update_wait(update, command); /* when out of memory, the next retry reports the wait */
     }
     insert(core, command, false);

@@ -339,6 +339,10 @@ GATE(homes) {
     return needed ? gs_homes_gather(core, command, attempt->first, attempt->end, attempt->update) : GS_GATE_PASS;
 }
 
+static bool may_await_expiry(const struct gs_core *core, const struct gs_command *command) {
+    return command->waits_max == 0 || core->stats.waiting[GS_WAIT_EXPIRY] < command->waits_max;
+}
+
 /* Each attempt may run an action or copy an aggregate, so the pauses grow. */
 static int await_expiry(const struct gs_core *core, struct gs_command *command) {
     const uint64_t waited_ms = core->mono_ms - command->progress.write.began_mono_ms;
@@ -356,6 +360,9 @@ GATE(expiry) {
     const uint32_t earlier = core->log.writer.count;
     const int error = may_wait ? gs_write_await_expiry(core, command, attempt->first, attempt->end) : 0;
     gs_write_skip_silent_versions(core, command, attempt->first, attempt->end);
+    if (error == GS_EBUSY && !may_await_expiry(core, command)) {
+        return GS_GATE_PASS; /* the validation rejects the write, and names the cause */
+    }
     const bool has_filled =
         error == 0 && core->log.writer.count > earlier && is_full(core, command->request.write.count - attempt->first);
     return error == GS_EBUSY || has_filled ? await_expiry(core, command) : error;
@@ -387,8 +394,9 @@ static int await_lacking(struct gs_core *core, struct gs_command *command, struc
     if (!awaits_removal(command, attempt)) {
         return gs_rights_await(core, command, attempt->first, attempt->end, attempt->update);
     }
-    return gs_write_awaits_removal(core, command, attempt->first, attempt->end) ? await_expiry(core, command)
-                                                                                : GS_GATE_DONE;
+    return gs_write_awaits_removal(core, command, attempt->first, attempt->end) && may_await_expiry(core, command)
+               ? await_expiry(core, command)
+               : GS_GATE_DONE;
 }
 
 /* Validates an atomic batch on copies of its aggregates. */

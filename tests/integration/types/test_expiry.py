@@ -285,6 +285,18 @@ class Outages(unittest.TestCase):
         succeed(self.us.call("POST", f"/peers/{AP}/retire?stopped=true"))
         self.assert_ended("match/a")
 
+    def test_waiting_writes_leave_room_for_others(self):
+        self.start(GS_HTTP_THREADS="16")
+        self.lapse("match/a", self.ap.kill)
+        waiting = 'gs_commands_waiting{reason="expiry"}'
+        with ThreadPoolExecutor(24) as pool:
+            writes = [pool.submit(self.eu.write, "match/a", increment("/n"), status=503, headers={"Wait": "10000"})
+                      for _ in range(24)]
+            wait_for("the rejections", lambda: sum(write.done() for write in writes) >= 20)
+            wait_for("a quarter of the requests", lambda: self.eu.metric(waiting) == 4, 5)
+            self.eu.write("hero/ada", increment("/gold"))
+        self.assertEqual([write for write in writes if AP not in write.result().json["detail"]], [])
+
     def test_a_fenced_region_renews_nothing(self):
         network = Network()
         self.start(network=network, GS_SUSPEND_AFTER="5000", GS_FENCE_AFTER="2000")
