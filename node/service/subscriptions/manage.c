@@ -14,6 +14,12 @@ static int look(struct gs_queue *queue) {
     return queue->past.reader == NULL ? gs_queue_begin_read(queue) : 0;
 }
 
+/* Updates the lag and the gap. */
+static int count_events(struct gs_queue *queue) {
+    const int error = look(queue);
+    return error == 0 ? gs_queue_count(queue) : error;
+}
+
 static void write_lag(const struct gs_queue_lag *lag, uint64_t now_ms, struct gs_buffer *out) {
     gs_json_object(out, "lag");
     gs_json_uint(out, "events", lag->events);
@@ -28,8 +34,7 @@ static void write_lag(const struct gs_queue_lag *lag, uint64_t now_ms, struct gs
 }
 
 static int show(struct gs_queue *queue, struct gs_buffer *out) {
-    int error = look(queue);
-    error = error == 0 ? gs_queue_count(queue) : error;
+    const int error = count_events(queue);
     if (error != 0) {
         return error;
     }
@@ -82,13 +87,14 @@ static int move(struct gs_queue_call *call, struct gs_queue *queue, struct gs_sl
     return error != 0 ? error : gs_queue_regions_restart(queue);
 }
 
-/* `before` and `from` are those of gs_queue_regions_change. */
-static int change_regions(struct gs_queue *queue, const struct gs_queue_settings *before, struct gs_slice from) {
+/* `before` and `wanted` are those of gs_queue_regions_change. */
+static int change_regions(struct gs_queue *queue, const struct gs_queue_settings *before,
+                          struct gs_queue_sources wanted) {
     struct gs_buffer document = {0};
     struct gs_slice state;
     int error = gs_queue_read_state(queue, &document, &state);
     error = error != 0 ? error : gs_queue_begin_read(queue); /* the log then has all events that the state refers to */
-    error = error != 0 ? error : gs_queue_regions_change(queue, before, state, from);
+    error = error != 0 ? error : gs_queue_regions_change(queue, before, state, wanted);
     gs_buffer_close(&document);
     return error;
 }
@@ -100,7 +106,7 @@ static int join_regions(struct gs_queue_call *call, struct gs_queue *queue, cons
     queue->settings.from = settings->from.length > 0 ? settings->from : gs_slice_make("now", 3);
     gs_work_close(&queue->work);
     int error = move(call, queue, queue->settings.from);
-    return error != 0 ? error : change_regions(queue, NULL, settings->from);
+    return error != 0 ? error : change_regions(queue, NULL, (struct gs_queue_sources){.from = settings->from});
 }
 
 static int replace_settings(struct gs_queue_call *call, struct gs_queue *queue, struct gs_queue_settings settings,
@@ -111,12 +117,14 @@ static int replace_settings(struct gs_queue_call *call, struct gs_queue *queue, 
         return join_regions(call, queue, &settings);
     }
     bool moves = is_new || (settings.from.length > 0 && gs_slice_compare(settings.from, queue->settings.from) != 0);
+    int error = moves && queue->ours ? count_events(queue) : 0;
+    error = error == 0 && moves && queue->ours ? gs_losses_refuse(queue, call->problem) : error;
     settings.from = settings.from.length > 0 ? settings.from : is_new ? gs_slice_make("now", 3) : queue->settings.from;
     queue->settings = settings;
     if (moves) {
-        return move(call, queue, settings.from);
+        return error != 0 ? error : move(call, queue, settings.from);
     }
-    return has_regions ? change_regions(queue, &before, (struct gs_slice){0}) : 0;
+    return has_regions ? change_regions(queue, &before, (struct gs_queue_sources){0}) : 0;
 }
 
 static bool are_equal(const struct gs_queue_settings *a, const struct gs_queue_settings *b) {
@@ -144,8 +152,7 @@ static int change(struct gs_queue_call *call, struct gs_queue *queue, struct gs_
     error = replace_settings(call, queue, settings, is_new);
     /* A position that is taken over with a gap is not stored, so that it keeps following the other region's. */
     if (error == 0 && !queue->ours && gs_slice_compare(before.from, queue->settings.from) == 0) {
-        error = look(queue);
-        error = error == 0 ? gs_queue_count(queue) : error;
+        error = count_events(queue);
     }
     const bool is_repeated = error == 0 && are_equal(&before, &queue->settings);
     if (error == 0 && (!is_repeated || queue->reach.gap == 0)) {
@@ -194,7 +201,7 @@ static int follow(struct gs_queue *queue) {
     gs_work_close(&queue->work);
     int error = gs_reach_move(&queue->reach, gs_slice_make("now", 3), &queue->log, queue->past.reader);
     queue->reach.gone = gone;
-    return error != 0 ? error : change_regions(queue, NULL, (struct gs_slice){0});
+    return error != 0 ? error : change_regions(queue, NULL, (struct gs_queue_sources){.has_same_filter = true});
 }
 
 static int end_gap(struct gs_queue_call *call, struct gs_queue *queue, bool accepts_gap) {
@@ -204,7 +211,12 @@ static int end_gap(struct gs_queue_call *call, struct gs_queue *queue, bool acce
         queue->reach.gone += queue->reach.gap;
         queue->reach.gap = 0;
     }
-    error = error == 0 ? gs_losses_refuse(queue, call->problem) : error;
+    if (error == 0 && queue->reach.gap > 0) {
+        error = gs_problem_set(call->problem, GS_EGONE, "subscription",
+                               "no subscription with this name and filter has processed all missing events yet: run "
+                               "its workers in %s until the lag is 0, or accept the gap",
+                               queue->source[0] != '\0' ? queue->source : "another region");
+    }
     error = error == 0 ? gs_queue_store(queue, GS_QUEUE_ALL, call->who->subject, call->problem) : error;
     gs_queue_unload(queue);
     const int loaded = gs_queue_load(queue);
@@ -215,8 +227,7 @@ static int end_gap(struct gs_queue_call *call, struct gs_queue *queue, bool acce
 int gs_queues_resume(struct gs_queue_call *call, bool accepts_gap) {
     struct gs_queue *queue = NULL;
     int error = gs_queue_call_enter(call, &queue);
-    error = error == 0 ? look(queue) : error;
-    error = error == 0 ? gs_queue_count(queue) : error;
+    error = error == 0 ? count_events(queue) : error;
     if (error == 0) {
         error = queue->reach.gap > 0 ? end_gap(call, queue, accepts_gap) : show(queue, call->out);
     }

@@ -69,7 +69,7 @@ static int take_over_regions(struct gs_queue *queue, struct gs_slice state) {
     for (uint32_t i = 0; i < queue->paused.count; i++) {
         queue->paused.origins[i].stopped_ms = 0;
     }
-    return error != 0 ? error : gs_queue_regions_change(queue, NULL, state, (struct gs_slice){0});
+    return error != 0 ? error : gs_queue_regions_change(queue, NULL, state, (struct gs_queue_sources){0});
 }
 
 static int take_over(struct gs_queue *queue, struct gs_slice state, const struct gs_queue_member *stored) {

@@ -26,8 +26,8 @@ int gs_queue_regions_restart(struct gs_queue *queue) {
 }
 
 /* Replaces each source that is older than the member's position. `cursor` is scratch space. */
-static int offer_member(const struct gs_queue *queue, const struct gs_queue_member *member, struct gs_slice from,
-                        struct gs_cursor *cursor, struct source *sources) {
+static int offer_member(const struct gs_queue *queue, const struct gs_queue_member *member,
+                        struct gs_queue_sources wanted, struct gs_cursor *cursor, struct source *sources) {
     struct gs_arena arena = {0};
     struct gs_queue_settings settings = {0};
     struct gs_problem problem = {0};
@@ -38,7 +38,8 @@ static int offer_member(const struct gs_queue *queue, const struct gs_queue_memb
     error = error != 0 ? error : gs_statement_read_place(member->place, &statement, &work);
     error = error != 0 ? error : gs_paused_read(member->paused, &paused);
     error = error != 0 || gs_cursor_parse(statement.cursor, cursor) ? error : GS_ECORRUPT;
-    bool applies = error == 0 && (from.length == 0 || gs_slice_compare(from, settings.from) == 0);
+    bool applies = error == 0 && (wanted.from.length == 0 || gs_slice_compare(wanted.from, settings.from) == 0) &&
+                   (!wanted.has_same_filter || gs_queue_settings_filter_alike(&settings, &queue->settings));
     for (uint32_t i = 0; i < queue->past.origin_count && applies; i++) {
         const struct gs_origin_name *name = &queue->past.origins[i];
         struct gs_paused_origin position = gs_paused_get(&paused, &name->origin);
@@ -145,14 +146,14 @@ static int compare_settings(struct gs_queue *queue, const struct gs_queue_settin
 }
 
 int gs_queue_regions_change(struct gs_queue *queue, const struct gs_queue_settings *before, struct gs_slice state,
-                            struct gs_slice from) {
+                            struct gs_queue_sources wanted) {
     struct source *sources = calloc(queue->past.origin_count + 1, sizeof *sources);
     struct gs_cursor *cursor = malloc(sizeof *cursor);
     struct gs_queue_members members = gs_queue_members_of(state);
     struct gs_queue_member member;
     int error = sources == NULL || cursor == NULL ? GS_ENOMEM : compare_settings(queue, before, sources);
     while (error == 0 && gs_queue_members_next(&members, &member)) {
-        error = offer_member(queue, &member, from, cursor, sources);
+        error = offer_member(queue, &member, wanted, cursor, sources);
     }
     for (uint32_t i = 0; i < queue->past.origin_count && error == 0; i++) {
         error = sources[i].is_added ? resume(queue, &queue->past.origins[i].origin, &sources[i]) : 0;

@@ -16,11 +16,16 @@
  * setting later. Call it after the position was set from the `from` setting. Returns 0 or GS_ENOMEM. */
 int gs_queue_regions_restart(struct gs_queue *queue);
 
+/* Selects the regions whose positions count. */
+struct gs_queue_sources {
+    struct gs_slice from; /* their `from` setting, or empty for any */
+    bool has_same_filter;
+};
+
 /* Applies a change of the subscription's `regions` setting: pauses the events of removed regions, and resumes those of
  * added ones. `before` holds the old settings, or is NULL if no region was delivered. `state` is the subscription's
- * aggregate, which has each region's position to resume from. If `from` is not empty, positions of regions with another
- * `from` setting are ignored. Returns 0, GS_EIO, GS_ECORRUPT or GS_ENOMEM. */
+ * aggregate, which has each region's position to resume from. Returns 0, GS_EIO, GS_ECORRUPT or GS_ENOMEM. */
 int gs_queue_regions_change(struct gs_queue *queue, const struct gs_queue_settings *before, struct gs_slice state,
-                            struct gs_slice from);
+                            struct gs_queue_sources wanted);
 
 #endif

@@ -257,6 +257,27 @@ static bool is_among(struct gs_slice text, const struct gs_slice *texts, uint32_
     return false;
 }
 
+static bool are_among(const struct gs_slice *texts, uint32_t count, const struct gs_slice *all, uint32_t all_count) {
+    bool are = true;
+    for (uint32_t i = 0; i < count && are; i++) {
+        are = false;
+        for (uint32_t j = 0; j < all_count && !are; j++) {
+            are = gs_slice_compare(texts[i], all[j]) == 0;
+        }
+    }
+    return are;
+}
+
+static bool is_filter_among(const struct gs_queue_settings *a, const struct gs_queue_settings *b) {
+    return are_among(a->types, a->type_count, b->types, b->type_count) &&
+           are_among(a->event_types, a->event_type_count, b->event_types, b->event_type_count) &&
+           are_among(a->patterns, a->pattern_count, b->patterns, b->pattern_count);
+}
+
+bool gs_queue_settings_filter_alike(const struct gs_queue_settings *a, const struct gs_queue_settings *b) {
+    return a->limited == b->limited && is_filter_among(a, b) && is_filter_among(b, a);
+}
+
 bool gs_queue_settings_has_regions(const struct gs_queue_settings *settings) {
     return settings->own_region || settings->region_count > 0;
 }

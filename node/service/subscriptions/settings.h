@@ -50,6 +50,8 @@ void gs_queue_settings_limit(struct gs_queue_settings *settings, const struct gs
 /* Returns true if the principal may read every aggregate that the subscription covers. */
 bool gs_queue_settings_open_to(const struct gs_queue_settings *settings, const struct gs_principal *principal);
 
+/* Returns true if both have the same `types`, `event_types` and `patterns`, in any order. */
+bool gs_queue_settings_filter_alike(const struct gs_queue_settings *a, const struct gs_queue_settings *b);
 bool gs_queue_settings_has_regions(const struct gs_queue_settings *settings);
 /* Returns true if a subscription with these settings in the region `here` delivers the events that `writer` wrote. */
 bool gs_queue_settings_deliver(const struct gs_queue_settings *settings, struct gs_slice here, const char *writer);

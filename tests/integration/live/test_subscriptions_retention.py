@@ -202,6 +202,7 @@ class Gaps(unittest.TestCase):
         for _ in range(2):  # neither the service's start nor the node's accepts the gap
             self.assertGreaterEqual(call(eu, "PUT", "mail", settings)["gap"], len(leased + missed))
             self.assert_refused("PUT", "mail", {**settings, "retries": 1})
+            self.assert_refused("PUT", "mail", {**settings, "from": "start"})
             self.assert_refused("POST", "mail/done", {"lease": lease})
             self.assert_refused("POST", "mail/take", {})
             self.assert_refused("POST", "mail/resume", {})
@@ -216,6 +217,16 @@ class Gaps(unittest.TestCase):
         self.assertEqual(self.resume("mail").returncode, 0)
         self.assertEqual([each["eventId"] for each in take(eu, "mail")["events"]], last)
         self.assertEqual((call(eu, "GET", "mail")["gone"], gap_condition(eu, "problems")), (0, None))
+
+    def test_a_position_for_another_filter_ends_no_gap(self):
+        call(self.eu, "PUT", "mail", {"types": ["mail"]})
+        self.lose_disk()
+        call(self.us, "PUT", "mail", {"types": ["note"]})
+        notes = write_events(self.us, "note/a")
+        self.assertEqual(work(self.us, "mail", 3), notes)
+        self.cluster.wait_converged()
+        self.assertIn("with this name and filter", self.resume("mail").stderr)
+        self.assert_refused("POST", "mail/take", {})
 
     def test_only_a_subscription_that_may_have_missed_events_stops(self):
         eu, us = self.eu, self.us
