@@ -110,16 +110,35 @@ static bool is_only_full(const struct gs_schema_client *client) {
     return client->answer.status == 422 && strstr(client->error, "there are already") != NULL;
 }
 
+/* Only a stored revision may say "expiry":"prompt", so a rollback tries its schemas without that member. */
+static bool try_file(struct gs_schema_client *client, struct gs_schema_file file, bool rolls_back) {
+    struct gs_buffer rest = {0};
+    if (rolls_back && file.kind == GS_FILE_TYPE && gs_map_get(file.definition, "expiry").length > 0) {
+        struct gs_items items = gs_items_of(file.definition);
+        gs_write_map(&rest, items.left - 1);
+        while (gs_items_next(&items)) {
+            if (!gs_slice_is(items.name, "expiry")) {
+                gs_write_str(&rest, items.name.bytes, items.name.length);
+                gs_buffer_append(&rest, items.value.bytes, items.value.length);
+            }
+        }
+        file.definition = gs_contents_of(&rest);
+    }
+    const bool is_ok = gs_schema_client_put(client, &file, true);
+    gs_buffer_close(&rest);
+    return is_ok;
+}
+
 /* Prints what storing a changed file would change. */
-static int plan_file(struct gs_schema_session *session, const struct gs_schema_folder *stored,
-                     const struct gs_schema_file *file, bool removes, struct gs_buffer *shown) {
-    const struct gs_schema_file *old = gs_schema_folder_find(stored, file);
+static int plan_file(struct gs_schema_session *session, const struct gs_deployment *deployment,
+                     const struct gs_schema_file *file, struct gs_buffer *shown) {
+    const struct gs_schema_file *old = gs_schema_folder_find(deployment->stored, file);
     struct gs_buffer differences = {0};
     gs_schema_text_compare(old == NULL ? (struct gs_slice){0} : old->definition, file->definition, shown, &differences);
     const int status = differences.failed != 0
                            ? gs_cli_fail("schema", "out of memory")
-                           : status_of(session, gs_schema_client_put(&session->client, file, true) ||
-                                                    (removes && is_only_full(&session->client)));
+                           : status_of(session, try_file(&session->client, *file, deployment->returns_to.length > 0) ||
+                                                    (deployment->removed->count > 0 && is_only_full(&session->client)));
     if (status == 0) {
         gs_shard_print_label(session->shards.current);
         gs_print("%s%s: %s\n", gs_schema_file_label(file), file->name, old == NULL ? "new" : "changed");
@@ -235,7 +254,7 @@ static int plan_shard(struct gs_schema_session *session, struct target *target) 
     status = status == 0 && deployment->is_exclusive ? list_removed(deployment, &target->removed) : status;
     for (uint32_t i = 0; i < folder->count && status == 0; i++) {
         status = gs_revision_file_differs(stored, &folder->files[i])
-                     ? plan_file(session, stored, &folder->files[i], target->removed.count > 0, &shown)
+                     ? plan_file(session, deployment, &folder->files[i], &shown)
                      : 0;
     }
     gs_buffer_close(&shown);
