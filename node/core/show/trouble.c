@@ -559,7 +559,7 @@ static void add_awaited_expiry(struct list *list, const struct gs_trust_entry *p
                "expired aggregates wait for %s, so gs.expired is delayed and their ids cannot be reused: currently %u",
                peer->region, (unsigned)count);
     }
-    if (gs_acting_count_others(core) > 1) {
+    if (gs_suspension_is_possible(core, &peer->key)) {
         REMEDY(trouble, "start or reconnect %s, or stop it and run globalstate suspend %s --stopped", peer->region,
                peer->region);
     } else {
@@ -701,7 +701,8 @@ static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
         if (trouble != NULL && gs_drain_of_region(list->core, peer->region) != NULL) {
             trouble->patience_ms = PEER_MS;
             DETAIL(trouble, "%s is drained and unreachable: no write waits for its homes or rights", peer->region);
-            REMEDY(trouble, "start the region after its maintenance; if it will not return, run globalstate retire %s",
+            REMEDY(trouble,
+                   "start the region after its maintenance; if it will not return, run globalstate retire %s --stopped",
                    peer->region);
         } else if (trouble != NULL) {
             const bool may_suspend = gs_suspension_is_possible(list->core, &peer->key);
@@ -711,7 +712,8 @@ static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
                                         : "%s is unreachable, both directly and through other regions",
                    peer->region);
             REMEDY(trouble,
-                   "start the region, or check the network%s; if it is permanently lost, run globalstate retire %s",
+                   "start the region, or check the network%s; if it is permanently lost, run globalstate retire %s "
+                   "--stopped",
                    may_suspend ? "; globalstate suspend frees its homes and rights meanwhile" : "", peer->region);
             advise_force(list->core, trouble);
         }
