@@ -35,6 +35,7 @@
 #include "node/core/recover.h"
 #include "node/core/rules/unchecked.h"
 #include "node/core/snapshot/bootstrap.h"
+#include "node/core/snapshot/left_behind.h"
 #include "node/core/snapshot/staged.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
@@ -305,6 +306,9 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         update->reload = true;
         update->has_cut = cuts;
         update->cut = core->decisions->cut;
+        if (update->has_cut) {
+            gs_left_behind_find_unreplicated(core, &update->unreplicated);
+        }
         update->set_aside = set_aside;
     }
     if (cuts && error == 0) {

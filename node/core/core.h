@@ -390,6 +390,7 @@ struct gs_update {
     bool has_cut; /* with `reload`: before recovery, take this out of the store (node/core/forks/cut.h), once the notes
                      of this update are durable: what was decided must not be forgotten when its event goes */
     struct gs_cut cut;
+    struct gs_vector unreplicated; /* with a cut: the heads after which only this log has events (left_behind.h) */
     bool set_aside; /* with `reload`: before recovery, put the store's log aside and forget the note of our own life:
                      all that it has is elsewhere, and it cannot go on (left_behind.c) */
     bool reload;    /* the core is of no more use: close it and recover a new one from the store */

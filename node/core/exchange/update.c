@@ -165,6 +165,7 @@ void gs_update_clear(struct gs_update *update) {
     for (uint32_t i = 0; i < update->log_read_count; i++) {
         gs_vector_close(&update->log_reads[i].have);
     }
+    gs_vector_close(&update->unreplicated);
     gs_keep_free(update->keep);
     gs_buffer_close(&update->requests);
     gs_buffer_close(&update->reader_changes);

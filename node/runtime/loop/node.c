@@ -9,7 +9,6 @@
 #include "node/core/origins/merged.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/show/erased_subjects.h"
-#include "node/core/snapshot/left_behind.h"
 #include "node/core/state/strikes.h"
 #include "node/core/timers/timers.h"
 #include "node/history/erase.h"
@@ -349,7 +348,7 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     if (update.has_cut) {
         gs_recovery_record(&node->recovery, GS_ON_CUT_DECIDED);
         node->cut = update.cut;
-        gs_left_behind_find_unreplicated(node->core, &node->unreplicated);
+        (void)gs_vector_copy(&node->unreplicated, &update.unreplicated);
     }
     gs_update_clear(&update);
     if (broken != NULL) {
