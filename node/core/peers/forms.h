@@ -20,7 +20,8 @@
 enum gs_form {
     GS_FORM_BASE = 0,         /* needs no gate */
     GS_FORM_OLDEST_PEER = 34, /* the level of the previous release */
-    GS_FORM_NEWEST = 34
+    GS_FORM_ANSWERS = 35,     /* the formats that keep responses true after a retry, a snapshot or a suspension */
+    GS_FORM_NEWEST = 35
 };
 
 /* The release that has GS_FORM_OLDEST_PEER, for messages. */
