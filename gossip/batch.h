@@ -64,12 +64,22 @@ struct gs_event_change {
     struct gs_delta delta;
 };
 
+/* What the changes of an event do not show of its request. The numbers are in the encoding. */
+enum gs_event_flag {
+    GS_EVENT_DESCRIBED = 1 << 0, /* Without this flag, the others are unknown, as in events of 0.8 and earlier. */
+    GS_EVENT_CALL = 1 << 1,      /* An action has computed the changes, from the arguments in the event's data. */
+    GS_EVENT_DEPENDENT = 1 << 2, /* In another state, the request might have been rejected, or made other changes. */
+    GS_EVENT_ATOMIC = 1 << 3,    /* The event is one of several in an atomic batch. */
+    GS_EVENT_FLAGS_ALL = (1 << 4) - 1
+};
+
 struct gs_event {
     uint64_t seq;
     gs_hlc clock;
     struct gs_slice event_type;
     struct gs_slice actor;
     struct gs_idempotency idempotency;
+    uint8_t flags; /* enum gs_event_flag */
     bool has_detached;
     gs_hash detached_hash;
     struct gs_slice detached; /* empty if there is none, or if it was erased */
@@ -77,6 +87,10 @@ struct gs_event {
     const struct gs_event_change *changes;
     const struct gs_sealed_source *sealed; /* set by gs_batch_decode if a change is sealed, else NULL */
 };
+
+static inline bool gs_event_may_depend(const struct gs_event *event) {
+    return (event->flags & (GS_EVENT_DESCRIBED | GS_EVENT_DEPENDENT)) != GS_EVENT_DESCRIBED;
+}
 
 /* The fixed part of a batch, decoded; slices borrow from the bytes that were parsed. */
 struct gs_batch_head {

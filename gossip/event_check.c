@@ -97,6 +97,7 @@ int gs_event_check(const struct gs_event *event, const gs_origin *origin) {
         return GS_ETOOBIG;
     }
     if (!gs_id_valid(event->event_type) || is_ack != (event->change_count == 0) ||
+        (event->flags != 0 && (event->flags > GS_EVENT_FLAGS_ALL || (event->flags & GS_EVENT_DESCRIBED) == 0)) ||
         !gs_utf8_valid(event->actor.bytes, event->actor.length)) {
         return GS_EFORMAT;
     }

@@ -74,9 +74,9 @@ static int read_changes(struct gs_reader *reader, const struct gs_batch_head *he
 static int read_event(struct gs_reader *reader, const struct gs_batch_head *head, uint64_t seq,
                       const struct gs_origin_table *table, struct gs_arena *arena, struct gs_event *ret_event) {
     struct gs_event event = {.seq = seq};
-    gs_read_array_exact(reader, 6);
+    const uint32_t members = gs_read_array(reader, UINT32_MAX);
     uint64_t after = gs_read_uint(reader);
-    if (after > UINT64_MAX - head->clock_first) {
+    if (members < 6 || members > 7 || after > UINT64_MAX - head->clock_first) {
         return gs_reader_fail(reader, GS_EFORMAT);
     }
     event.clock = head->clock_first + after;
@@ -84,6 +84,11 @@ static int read_event(struct gs_reader *reader, const struct gs_batch_head *head
     event.actor = gs_read_str(reader, GS_ACTOR_BYTES_MAX);
     read_idempotency(reader, &event.idempotency);
     read_detached_hash(reader, &event);
+    const uint64_t flags = members == 7 ? gs_read_uint(reader) : 0;
+    if (members == 7 && (flags == 0 || flags > UINT8_MAX)) {
+        return gs_reader_fail(reader, GS_EFORMAT);
+    }
+    event.flags = (uint8_t)flags;
     int error = read_changes(reader, head, table, arena, &event);
     if (error == 0) {
         error = gs_event_check(&event, &head->origin);

@@ -13,7 +13,7 @@ static void write_idempotency(const struct gs_idempotency *idempotency, struct g
 
 void gs_event_encode_head(const struct gs_event *event, gs_hlc clock_first, const gs_hash *detached_hash,
                           struct gs_buffer *out) {
-    gs_write_array(out, 6);
+    gs_write_array(out, event->flags != 0 ? 7 : 6);
     gs_write_uint(out, event->clock - clock_first);
     gs_write_str(out, event->event_type.bytes, event->event_type.length);
     gs_write_str(out, event->actor.bytes, event->actor.length);
@@ -22,6 +22,9 @@ void gs_event_encode_head(const struct gs_event *event, gs_hlc clock_first, cons
         gs_write_bin(out, detached_hash->bytes, sizeof detached_hash->bytes);
     } else {
         gs_write_nil(out);
+    }
+    if (event->flags != 0) {
+        gs_write_uint(out, event->flags);
     }
     gs_write_array(out, event->change_count);
 }

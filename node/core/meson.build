@@ -281,6 +281,7 @@ core_lib = static_library(
     'write/accessors.c',
     'write/counted.c',
     'write/document.c',
+    'write/flags.c',
     'write/given.c',
     'write/named.c',
     'write/new_id.c',

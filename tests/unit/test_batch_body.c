@@ -79,6 +79,19 @@ static void test_events_that_are_accepted(void **state) {
     assert_event(ONE("[0,[" SET(0) ",[0,1,[\"n\"],[0,10,0],1]]]"), 0);
 }
 
+#define FLAGGED(flags) "[0,\"ev\",\"me\",null,null," flags ",[[\"t\",\"i\",[0,[]]]]]"
+
+static void test_flags(void **state) {
+    (void)state;
+    assert_event(FLAGGED("1"), 0);
+    assert_event(FLAGGED("15"), 0);
+    assert_event(FLAGGED("0"), GS_EFORMAT); /* an event without flags has six members */
+    assert_event(FLAGGED("2"), GS_EFORMAT);
+    assert_event(FLAGGED("17"), GS_EFORMAT);
+    assert_event(FLAGGED("257"), GS_EFORMAT);
+    assert_event(FLAGGED("1,1"), GS_EFORMAT);
+}
+
 static void test_names(void **state) {
     (void)state;
     char id[GS_ID_BYTES_MAX + 2];
@@ -370,6 +383,7 @@ static void test_detached_list(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_events_that_are_accepted),
+        cmocka_unit_test(test_flags),
         cmocka_unit_test(test_names),
         cmocka_unit_test(test_shapes),
         cmocka_unit_test(test_acknowledgements),

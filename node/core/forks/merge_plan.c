@@ -8,6 +8,7 @@
 #include "node/core/log/base.h"
 #include "node/core/origins/merged.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/show/erased_subjects.h"
 #include "node/core/state/erasure.h"
@@ -448,6 +449,7 @@ static int move(const struct gs_core *core, const struct gs_event *event, const 
     moved->event_type = event->event_type;
     moved->actor = event->actor;
     moved->idempotency = event->idempotency;
+    moved->flags = gs_forms_may_write(core, GS_FORM_ANSWERS) ? event->flags : 0;
     moved->has_detached = event->has_detached;
     moved->detached_hash = event->detached_hash;
     moved->detached = gs_core_hides_data(core, event) ? (struct gs_slice){0} : event->detached;

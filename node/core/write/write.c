@@ -16,6 +16,7 @@
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
 #include "node/core/write/counted.h"
+#include "node/core/write/flags.h"
 #include "node/core/write/new_id.h"
 #include "node/core/write/personal.h"
 #include "node/core/write/prepare.h"
@@ -417,6 +418,7 @@ int gs_write_carry_out(struct gs_core *core, struct gs_command *command, uint32_
         const bool records_key = write->idempotency.present && command->request.write.call == NULL;
         fatal = error == 0 && records_key ? remember_answer(core, write, 0, NULL, group) : 0;
     } else if (error == 0) {
+        gs_write_set_flags(core, &command->request.write, write, &prepared.event);
         error = gs_group_add_event(core, &prepared.event);
         if (error == GS_ETOOBIG && !write->undivided && gs_write_has_parts(&prepared.event)) {
             gs_arena_close(&arena);

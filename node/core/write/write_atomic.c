@@ -9,6 +9,7 @@
 #include "node/core/rules/gains.h"
 #include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
+#include "node/core/write/flags.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/write_expired.h"
 
@@ -167,7 +168,10 @@ int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct g
         struct gs_write_result *result = &command->result.write.items[i];
         struct gs_event event;
         error = rehearse_one(core, &scratch, &command->request.write.writes[i], arena, &event, result);
-        error = error != 0 || result->already_applied ? error : gs_batch_writer_add(&writer, &event);
+        if (error == 0 && !result->already_applied) {
+            gs_write_set_flags(core, &command->request.write, &command->request.write.writes[i], &event);
+            error = gs_batch_writer_add(&writer, &event);
+        }
         if (error == 0 && gs_check_total_steps(core) > steps_end && !command->request.write.writes[i].internal) {
             error = gs_problem_set(&result->problem, GS_ETOOBIG, "",
                                    "the checks of the atomic batch have used more than %d steps: send fewer events, "
