@@ -78,7 +78,7 @@ groups:
       - alert: GlobalStateProblem
         expr: >-
           gs_problem{code!~"peer_lost|behind|refused|untrusted|held|clock_wrong|fork|damaged|store_away|disk_low|overloaded",
-          code!~"subscription_gap|old_log",
+          code!~"subscription_gap|old_log|returning",
           code!~"redis_unavailable|differs|timers_overdue|home_unreachable|suspended|fenced|job_failing|writes_lost"} == 1
         for: 1m
         labels: {severity: warning}

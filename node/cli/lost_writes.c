@@ -18,6 +18,8 @@ static const struct {
     {"unconfirmed", "unconfirmed",
      "check each, and run `forks repeat --event ID --confirm --yes` or `forks dismiss --event ID --yes`"},
     {"rejected", "rejected", "compensate the players if necessary, and run `forks dismiss --event ID --yes`"},
+    {"dependent", "dependent",
+     "the earlier writes decide whether `--yes` repeats these, so do not compensate them yet"},
     {"postponed", "postponed", "run the command again later, or in the region that the line names"},
 };
 

@@ -14,6 +14,7 @@ past_lib = static_library(
     'rebuild.c',
     'removal.c',
     'renumbered.c',
+    'repeat_review.c',
     'rewind.c',
     'rollback/restoration.c',
     'rollback/rollback_causality.c',

@@ -28,6 +28,7 @@ model_lib = static_library(
     'rewind_point.c',
     'access_loss.c',
     'readers.c',
+    'repeat.c',
     'retention.c',
     'revision.c',
     'shard_cluster.c', 'truncation.c',

@@ -6,6 +6,7 @@ test('api_model_growth', python3, suite: 'integration', timeout: 400,
   args: [files('test_api_model.py'), globalstate_failpoints, '--growth', '--no-regressions'])
 test('single_node', python3, args: [files('test_single_node.py'), globalstate_exe], suite: 'integration', timeout: 400)
 test('canceled_twin', python3, args: [files('test_canceled_twin.py'), globalstate_exe], suite: 'integration', timeout: 400)
+test('repeat_law', python3, args: [files('test_repeat_law.py'), globalstate_exe], suite: 'integration', timeout: 400)
 foreach name, options : {'rollback_law': [], 'rollback_law_regions': ['--cluster', '--histories', '1000']}
   test(name, python3, args: [files('test_rollback_law.py'), globalstate_exe] + options, suite: 'integration', timeout: 400)
 endforeach

@@ -189,7 +189,7 @@ test('simulation-recovery-law', executable(
 
 test_return_law = executable(
   'test_return_law',
-  files('return_outcome.c', 'test_return_law.c'),
+  files('return_outcome.c', 'return_repeats.c', 'test_return_law.c'),
   link_with: simulation,
   dependencies: [cheap_signatures, core, runtime, verdicts, test_batches, cmocka],
   kwargs: unoptimized_test,

@@ -9,9 +9,7 @@ enum { SIM_STEPS_MAX = 256, SIM_STEP_TEXT_MAX = 512 };
 enum { SIM_STEPS_MUTE = 8 }; /* the first steps of a cut, which the victim may still receive */
 enum { SIM_HEIR, SIM_VOTER, SIM_VICTIM, SIM_REGIONS };
 
-/* The aggregates of a history. Only the first two have writes that a return omits for their own content, because a PUT
- * or an index means something else in a state that lacks an earlier write
- * (expected failure merged_put_omits_value_of_lost_write). */
+/* The aggregates of a history. Only the first two have writes that a return omits for their own content. */
 enum sim_target {
     SIM_MIXED,
     SIM_MIXED_TOO,

@@ -106,8 +106,7 @@ static void write_map(struct gs_slice value, bool omits_empty, struct gs_buffer 
     }
 }
 
-/* In an aggregate with omitted writes, an empty collection counts as absent unless `is_exact`
- * (expected failure merged_create_omits_collection_of_lost_write). */
+/* In an aggregate with omitted writes, an empty collection counts as absent unless `is_exact`. */
 static void write_state(enum sim_target target, const struct gs_aggregate *aggregate, bool is_exact,
                         struct gs_buffer *out) {
     struct gs_buffer value = {0};

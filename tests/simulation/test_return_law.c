@@ -4,6 +4,7 @@
  * return may be interrupted. In the second run it is only cut off, and the steps that the first run has listed, or that
  * another region has repeated, are left out. States, past states, violations and conflicts must then be equal. An
  * expiry waits for a region that is only cut off, so test_expiry_law.c covers those that are announced meanwhile.
+ * At the end of the first run, an operator repeats the listed steps without confirming any (return_repeats.h).
  *
  * usage: test_return_law [--first SEED] [--seeds COUNT] [--options LIST] [--verbose]
  *        test_return_law [--first SEED] [--crash] --step STEP...
@@ -23,6 +24,7 @@
 #include "tests/simulation/options.h"
 #include "tests/simulation/outages.h"
 #include "tests/simulation/return_outcome.h"
+#include "tests/simulation/return_repeats.h"
 #include "tests/simulation/rollbacks.h"
 #include "tests/simulation/sessions.h"
 #include "tests/simulation/suspensions.h"
@@ -58,9 +60,11 @@ static bool is_verbose;
 static struct sim_step script[SIM_STEPS_MAX];
 static bool is_scripted, has_scripted_crash;
 static const char *scripted_state; /* a line that the outcome must have, or NULL */
+static struct sim_repeats repeats; /* of the last run with a suspension */
 
 static struct {
-    uint64_t merged, listed, expired, retried, interruptions, violations, conflicts, exempt, untrimmed, failures;
+    uint64_t merged, listed, expired, retried, interruptions, violations, conflicts, exempt, failures;
+    uint64_t repeated, held;
 } totals;
 
 struct run {
@@ -478,6 +482,11 @@ static void run_history(struct run *run, uint64_t seed) {
     pass(run, EXPIRY_MS);
     describe(run, 0);
     gs_buffer_byte(&run->outcome, 0);
+    if (run->suspends && !run->world->failed) {
+        repeats = sim_repeat_listed(run->world, run->history);
+        totals.repeated += repeats.repeated;
+        totals.held += repeats.held;
+    }
 }
 
 static void print_history(const struct sim_history *history) {
@@ -501,33 +510,10 @@ static uint64_t count_lines(const struct run *run, const char *start) {
     return count;
 }
 
-/* True if the return has listed a step that appends to a log. */
-static bool has_listed_append(const struct run *suspended) {
-    for (uint32_t i = 1; i < suspended->next; i++) {
-        const struct sim_step *step = &suspended->history->steps[i];
-        if (suspended->events[i].id.seq > 0 && !step->is_applied &&
-            (strstr(step->texts[0], "'append'") != NULL || strstr(step->texts[1], "'append'") != NULL)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* True if the runs differ only in that a log begins with further entries after a return that has listed an append
- * (expected failure merged_append_trims_nothing). */
-static bool has_only_untrimmed_entries(const struct run *suspended, const struct run *partitioned) {
-    static const char log_start[] = " g=[";
-    const char *a = (const char *)suspended->outcome.bytes;
-    const char *b = (const char *)partitioned->outcome.bytes;
-    for (; *a != '\0' && *a == *b; a++, b++) {
-        if (strncmp(a, log_start, strlen(log_start)) == 0 && strncmp(b, log_start, strlen(log_start)) == 0) {
-            const ptrdiff_t surplus = (strchr(a, ']') - a) - (strchr(b, ']') - b);
-            b += strlen(log_start) - 1;
-            a += strlen(log_start) - 1;
-            a += surplus > 0 && a[surplus] == ',' ? surplus : 0;
-        }
-    }
-    return *a == *b && has_listed_append(suspended);
+static uint64_t count_past(const struct run *run, const char *state) {
+    char line[256];
+    (void)snprintf(line, sizeof line, "past %s", state);
+    return count_lines(run, line);
 }
 
 static void run_pair(uint64_t seed, uint32_t offered, bool renews_once) {
@@ -548,16 +534,14 @@ static void run_pair(uint64_t seed, uint32_t offered, bool renews_once) {
     const bool is_equal =
         !last->world->failed && strcmp((char *)runs[0].outcome.bytes, (char *)last->outcome.bytes) == 0;
     totals.exempt += last->exempt != 0;
-    const bool may_tolerate = !is_equal && !is_scripted && !last->world->failed;
-    if (may_tolerate && has_only_untrimmed_entries(&runs[0], last)) {
-        totals.untrimmed++;
-    } else if (!is_equal) {
+    if (!is_equal) {
         totals.failures++;
         printf("seed %llu: %s\n", (unsigned long long)seed,
                last->world->failed ? last->world->failure : "the runs differ");
     }
     if (scripted_state != NULL) {
-        totals.failures += count_lines(last, scripted_state) != 2; /* after the return, and at the end */
+        totals.failures += count_lines(last, scripted_state) - count_past(last, scripted_state) !=
+                           2; /* after the return, and at the end */
     } else if (is_scripted || (!is_equal && is_verbose)) {
         print_history(&history);
         printf("With the suspension:\n%sWith the partition:\n%s", runs[0].outcome.bytes, last->outcome.bytes);
@@ -578,16 +562,17 @@ static void test_a_return_equals_a_healed_partition(void **state) {
     }
     printf("%llu pairs: %llu writes merged, %llu listed, %llu expired, %llu retried; %llu interruptions, %llu "
            "violations, %llu "
-           "conflicts; %llu pairs with an exempt aggregate, %llu with merged_append_trims_nothing\n",
+           "conflicts; %llu pairs with an exempt aggregate; %llu writes repeated, %llu held\n",
            (unsigned long long)seed_count, (unsigned long long)totals.merged, (unsigned long long)totals.listed,
            (unsigned long long)totals.expired, (unsigned long long)totals.retried,
            (unsigned long long)totals.interruptions, (unsigned long long)totals.violations,
-           (unsigned long long)totals.conflicts, (unsigned long long)totals.exempt,
-           (unsigned long long)totals.untrimmed);
+           (unsigned long long)totals.conflicts, (unsigned long long)totals.exempt, (unsigned long long)totals.repeated,
+           (unsigned long long)totals.held);
     assert_int_equal(totals.failures, 0);
-    assert_true(seed_count < 50 || (totals.merged > 2 * totals.listed && totals.listed > seed_count &&
-                                    totals.retried > 0 && totals.interruptions > 0 && totals.violations > 0 &&
-                                    totals.conflicts > 0 && totals.exempt < seed_count / 2));
+    assert_true(seed_count < 50 ||
+                (totals.merged > totals.listed && totals.listed > seed_count && totals.retried > 0 &&
+                 totals.interruptions > 0 && totals.violations > 0 && totals.conflicts > 0 && totals.repeated > 0 &&
+                 totals.held > 0 && totals.exempt < seed_count / 2));
 }
 
 static void test_histories_that_have_failed(void **state) {
@@ -613,7 +598,7 @@ static void test_histories_that_have_failed(void **state) {
     assert_int_equal(totals.failures, failures);
 }
 
-/* `lines` ends with NULL. Both runs must end with `state` as the line of SIM_EXPIRING. */
+/* `lines` ends with NULL. Both runs must end with `state` as a line of their outcome. */
 static void expect_script(const char *const *lines, bool crashes, const char *state) {
     const uint64_t failures = totals.failures;
     memset(script, 0, sizeof script);
@@ -644,6 +629,46 @@ static void test_a_lost_write_ends_with_an_expiry_that_its_region_lacked(void **
     expect_script(lines, false, "thing/3:\n");
 }
 
+#define NAME "{'op':'set','path':'/name','value':1}"
+#define SCORE "{'op':'set','path':'/score','value':7}"
+#define CREATE "{'op':'create','path':'/w','type':'set'}"
+#define APPEND(value) "{'op':'append','path':'/g','value':" #value ",'keep':3}"
+#define GAIN "{'op':'increment','path':'/c','by':1}"
+#define DELETE "[{'op':'unset','path':''}]"
+/* It needs rights, so a return lists its event instead of merging it. */
+#define SPEND                                                                                     \
+    "{'op':'create','path':'/p','type':'bounded_counter'},{'op':'increment','path':'/p','by':2}," \
+    "{'op':'increment','path':'/p','by':-1}"
+
+static void expect_repeats(const char *const *lines, const char *state, const char *outcomes) {
+    expect_script(lines, false, state);
+    assert_string_equal(repeats.outcomes, outcomes);
+}
+
+static void test_a_write_that_depends_on_a_lost_one_is_listed(void **state) {
+    (void)state;
+    expect_repeats(
+        (const char *[]){"1 0 0 [" NAME "]", "10 2 0 [" SCORE "," SPEND "]", "11 2 0 {'name':2,'p':1,'score':7}", NULL},
+        "thing/0: name=1\n", "10 repeated, 11 held, "); /* the PUT has no key */
+    expect_repeats(
+        (const char *[]){"1 0 0 [" NAME "]", "10 2 0 [" CREATE "," SPEND "]", "11 2 0 [" CREATE "," SCORE "]", NULL},
+        "thing/0: name=1\n", "10 repeated, 11 repeated, ");
+    expect_repeats((const char *[]){"1 0 0 [" APPEND(1) "," APPEND(2) "," APPEND(3) "]",
+                                    "10 2 0 [" APPEND(4) "," SPEND "]", "11 2 0 [" APPEND(5) "]",
+                                    "12 0 0 [{'op':'delete','path':'/g','index':1}]", NULL},
+                   "thing/0: g=[1,3]\n", "10 held, 11 repeated, ");
+}
+
+static void test_a_repetition_tells_a_successor_from_an_emptied_aggregate(void **state) {
+    (void)state;
+    expect_repeats(
+        (const char *[]){"1 2 6 [" GAIN "]", "10 2 6 [" GAIN "]", "53 0 6 " DELETE, "54 0 6 [" GAIN "]", NULL},
+        "thing/1:\n", "10 held, ");
+    expect_repeats((const char *[]){"1 2 6 [" APPEND(1) "]", "10 2 6 [" APPEND(2) "]",
+                                    "53 0 6 [{'op':'delete','path':'/g','index':0}]", NULL},
+                   "thing/1:\n", "10 repeated, ");
+}
+
 /* The simulator's store keeps every state, so this reads what the core asks of a real one. */
 static void test_retention_keeps_a_few_states_of_an_aggregate_that_changes_constantly(void **state) {
     static struct run run;
@@ -671,9 +696,12 @@ static void test_retention_keeps_a_few_states_of_an_aggregate_that_changes_const
 
 int main(int argc, char **argv) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_return_equals_a_healed_partition), cmocka_unit_test(test_histories_that_have_failed),
+        cmocka_unit_test(test_a_return_equals_a_healed_partition),
+        cmocka_unit_test(test_histories_that_have_failed),
         cmocka_unit_test(test_a_renewal_outlives_a_lost_announcement),
         cmocka_unit_test(test_a_lost_write_ends_with_an_expiry_that_its_region_lacked),
+        cmocka_unit_test(test_a_write_that_depends_on_a_lost_one_is_listed),
+        cmocka_unit_test(test_a_repetition_tells_a_successor_from_an_emptied_aggregate),
         cmocka_unit_test(test_retention_keeps_a_few_states_of_an_aggregate_that_changes_constantly)};
     if (!sim_options_read(&argc, argv)) {
         return 2;

@@ -10,6 +10,7 @@
 #include "node/core/actions/seeding.h"
 #include "node/core/closing/lease.h"
 #include "node/core/cold/cold.h"
+#include "node/core/forks/repeat.h"
 #include "node/core/home/home.h"
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
@@ -166,6 +167,9 @@ static int run_function(struct gs_action_run *run, struct gs_slice *args, struct
     call->output = outcome.output;
     call->traceback = outcome.traceback;
     run->has_copied = outcome.has_copied;
+    if (outcome.has_drawn && run->command->request.write.repeat != NULL) {
+        run->command->request.write.repeat->has_drawn = true;
+    }
     if (error <= 0 && gs_action_run_warn_for_sandbox(run, outcome.warning) != 0) {
         return GS_ENOMEM;
     }
@@ -282,6 +286,10 @@ int gs_calls_run(struct gs_core *core, struct gs_command *command) {
     if (error == GS_ACTION_NEEDS_LOAD) {
         call->progress.restarts++;
         return await_load(core, command, &run.missing->key);
+    }
+    struct gs_repeat *repeat = command->request.write.repeat;
+    for (const struct gs_action_target *it = run.targets; repeat != NULL && it != NULL; it = it->next) {
+        gs_repeat_note_use(core, repeat, it->key.aggregate_type, it->key.aggregate_id);
     }
     gs_action_run_release(&run);
     error = error != 0 ? error : gs_homes_extend_needs(core, command);

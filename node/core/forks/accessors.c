@@ -26,6 +26,10 @@ bool gs_fork_must_discard(const struct gs_core *core) {
     return core->decisions->must_cut;
 }
 
+bool gs_suspension_must_discard(const struct gs_core *core) {
+    return core->decisions->must_cut && core->decisions->cut.is_suspension;
+}
+
 bool gs_decisions_may_empty_logs(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->decisions->count; i++) {
         if (core->decisions->list[i].seq == 0) {

@@ -147,6 +147,8 @@ struct gs_import_item {
     uint32_t record;   /* in the note */
     uint32_t event;    /* in the record */
     uint32_t position; /* among all events of the note */
+    uint32_t aggregate_count;
+    const uint64_t *aggregates; /* the gs_import_hash of each change, in the import's arena */
     bool is_rollback;
     bool has_key;
     uint8_t key[16]; /* of the event's request */
@@ -164,6 +166,7 @@ struct gs_import_note {
     struct gs_buffer *records;   /* owned, each a record */
     uint32_t record_count, record_capacity;
     uint32_t event_count;
+    uint32_t deps_end;      /* the records from this one on have no dependencies */
     bool is_unsaved;        /* the stored note still lists items that gs_import_settle has removed */
     bool found;             /* GS_NOTE_FOUND */
     bool is_suspension;     /* GS_NOTE_SUSPENDED */

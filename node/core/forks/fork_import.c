@@ -87,6 +87,20 @@ bool gs_import_is_worth_writing(const struct gs_core *core, const struct gs_even
            gs_slice_compare(type, gs_slice_make(quarantine, sizeof quarantine - 1)) == 0;
 }
 
+uint64_t gs_import_hash(struct gs_slice type, struct gs_slice id) {
+    uint64_t hash[2];
+    gs_hash16("gs-lost-name-v1", type.bytes, type.length, id.bytes, id.length, (uint8_t *)hash);
+    return hash[0];
+}
+
+static const uint64_t *hash_aggregates(const struct gs_event *event, struct gs_arena *arena) {
+    uint64_t *hashes = gs_arena_alloc(arena, event->change_count * sizeof *hashes);
+    for (uint32_t i = 0; i < event->change_count; i++) {
+        hashes[i] = gs_import_hash(event->changes[i].aggregate_type, event->changes[i].aggregate_id);
+    }
+    return hashes;
+}
+
 static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice bytes) {
     struct gs_import *import = core->import;
     struct gs_import_note *note = &import->notes[note_index];
@@ -123,6 +137,8 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
                                                                           .position = note->event_count + i};
             const bool is_rollback = gs_slice_is(events[i].event_type, GS_ROLLBACK_EVENT_TYPE);
             import->items[import->item_count - 1].is_rollback = is_rollback;
+            import->items[import->item_count - 1].aggregates = hash_aggregates(&events[i], &import->arena);
+            import->items[import->item_count - 1].aggregate_count = events[i].change_count;
             import->has_rollbacks = import->has_rollbacks || is_rollback;
             import->untried++;
         }
@@ -135,6 +151,7 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
     gs_arena_close(&arena);
     note->event_count += error == 0 ? head.count : 0;
     note->record_count++;
+    note->deps_end = error == 0 && head.dep_count > 0 ? note->record_count : note->deps_end;
     *(note->is_copy ? &import->copies.bytes : &import->bytes) += bytes.length;
     return error;
 }

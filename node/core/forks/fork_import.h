@@ -17,6 +17,8 @@ struct gs_write;
 int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
 /* False for an event that a node wrote for its own bookkeeping, which is neither written again nor listed. */
 bool gs_import_is_worth_writing(const struct gs_core *core, const struct gs_event *event);
+/* Hashes an aggregate's name. Different names can have the same hash. */
+uint64_t gs_import_hash(struct gs_slice type, struct gs_slice id);
 /* Decodes a saved record into `arena`. */
 int gs_import_decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_batch_head *ret_head,
                      struct gs_event **ret_events);

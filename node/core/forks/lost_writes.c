@@ -105,5 +105,5 @@ const char *gs_lost_write_explain(const struct gs_core *core, const struct gs_ev
     const char *obstacle = gs_lost_write_find_obstacle(core, event);
     return obstacle != NULL ? obstacle
                             : LOST
-               "was not merged: it may build on an earlier lost event, or its aggregate may have expired";
+               "was not merged: it may build on another lost event, or its aggregate may have expired";
 }

@@ -24,5 +24,7 @@ bool gs_merge_blocks(const struct gs_core *core);
 /* Returns 0 or a failure of the core. */
 int gs_merge_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_merge_deadline(const struct gs_core *core);
+/* True if the store has yet to remove the events that a suspension has lost. */
+bool gs_suspension_must_discard(const struct gs_core *core);
 
 #endif

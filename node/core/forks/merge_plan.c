@@ -400,6 +400,15 @@ static bool is_expiry(const struct gs_event *event) {
     return gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE);
 }
 
+/* An append counts the entries that are there toward `keep`. */
+static bool depends_on(const struct gs_event *event, const struct gs_delta *delta) {
+    bool does = gs_event_may_depend(event);
+    for (uint32_t i = 0; !does && i < delta->count; i++) {
+        does = delta->changes[i].kind == GS_OP_APPEND && delta->changes[i].keep > 0;
+    }
+    return does;
+}
+
 /* `item` is NULL for bookkeeping. Returns a fate. */
 static int decide(const struct gs_core *core, const struct source *source, const struct gs_event *event,
                   const struct gs_import_item *item, bool is_written) {
@@ -411,8 +420,9 @@ static int decide(const struct gs_core *core, const struct source *source, const
     bool is_ours = false;
     for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
         const struct gs_lost_mark *mark = gs_lost_write_find_mark(core, on);
-        can_move = can_move && (!mark->is_blocked || on->delta.erases) &&
-                   gs_rebase_can_move(mark->rebase, &on->delta) && !may_have_expired(core, source, on);
+        const bool is_blocked = mark->is_blocked || (mark->has_gap && depends_on(event, &on->delta));
+        can_move = can_move && (!is_blocked || on->delta.erases) && gs_rebase_can_move(mark->rebase, &on->delta) &&
+                   !may_have_expired(core, source, on);
         is_ours = is_ours || !gs_change_is_foreign(core, on);
     }
     return repeated == GS_EIO    ? GS_FATE_OMITTED /* its key has stayed unreadable, so an operator decides */
@@ -434,6 +444,7 @@ static int omit(const struct gs_core *core, const struct gs_event *event) {
         }
         if (mark != NULL) {
             mark->is_blocked |= is_expiry(event) && !gs_event_announces_expiry(event);
+            mark->has_gap |= on->delta.count > 0 && !gs_event_announces_expiry(event);
             mark->omitted++;
             error = gs_rebase_omit(mark->rebase, &on->delta);
         }
@@ -472,6 +483,7 @@ static int move(const struct gs_core *core, const struct gs_event *event, const 
 /* The progress through one note. */
 struct walk {
     uint32_t number, record, item;
+    bool omits_batch; /* an event of the current atomic batch cannot be merged */
     struct gs_buffer fates;
     struct gs_arena arena;
 };
@@ -484,6 +496,23 @@ static struct gs_import_item *take_item(const struct gs_import *import, struct w
     return is_next ? item : NULL;
 }
 
+/* Adjacent atomic batches without keys count as one. */
+static bool continues_batch(const struct gs_event *event) {
+    return (event[-1].flags & event->flags & GS_EVENT_ATOMIC) != 0 &&
+           memcmp(event[-1].idempotency.key, event->idempotency.key, sizeof event->idempotency.key) == 0;
+}
+
+/* True if the events begin with an atomic batch that cannot be merged whole. */
+static bool breaks_batch(const struct gs_core *core, const struct source *source, const struct gs_event *events,
+                         uint32_t count) {
+    bool breaks = false;
+    for (uint32_t i = 0;
+         !breaks && i < count && (i == 0 ? events->flags & GS_EVENT_ATOMIC : continues_batch(&events[i])); i++) {
+        breaks = decide(core, source, &events[i], NULL, true) == GS_FATE_OMITTED;
+    }
+    return breaks;
+}
+
 static int plan_event(struct gs_core *core, struct walk *walk, const struct source *source,
                       const struct gs_event *event, bool is_written) {
     struct gs_merge_plan *plan = core->import->merge.plan;
@@ -491,9 +520,12 @@ static int plan_event(struct gs_core *core, struct walk *walk, const struct sour
     const uint32_t index = (uint32_t)(event->seq - source->head.first_seq);
     struct gs_import_item *item = take_item(core->import, walk, index);
     const bool is_resumed = source->copy.seq > 0 && !is_written && walk->fates.length < saved->length;
+    if (index == 0 || !continues_batch(event)) {
+        walk->omits_batch = is_written && breaks_batch(core, source, event, source->head.count - index);
+    }
     const int fate = source->is_derived ? GS_FATE_REPEATED
                      : is_resumed       ? saved->bytes[walk->fates.length]
-                                        : decide(core, source, event, item, is_written);
+                                        : decide(core, source, event, item, is_written && !walk->omits_batch);
     gs_buffer_byte(&walk->fates, (uint8_t)fate);
     if (item != NULL) {
         item->fate = (enum gs_fate)fate;
@@ -545,7 +577,7 @@ static struct gs_lost_mark *next_mark(const struct gs_import *import, const stru
 static int prepare(struct gs_core *core) {
     struct gs_merge_plan *plan = core->import->merge.plan;
     for (struct gs_lost_mark *mark = NULL; (mark = next_mark(core->import, mark)) != NULL;) {
-        mark->is_blocked = mark->is_merged = false;
+        mark->is_blocked = mark->is_merged = mark->has_gap = false;
         mark->omitted = 0;
         if ((mark->rebase = gs_rebase_new(&plan->arena)) == NULL) {
             return GS_ENOMEM;

@@ -40,6 +40,7 @@ struct gs_lost_mark {
     uint64_t omitted;            /* the number of its events that are not merged */
     bool is_renewed;             /* a lost event has set or canceled its expiry time */
     bool is_merged;              /* an event on it has been merged */
+    bool has_gap;                /* a change of it is omitted, so no later event that depends on its state is merged */
     bool is_blocked;             /* its creation or expiry is omitted, so no later event is merged */
     uint8_t key[GS_CELL_KEY_MAX];
 };

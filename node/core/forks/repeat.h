@@ -5,8 +5,9 @@
  * the region that decides retries for its author. That place has every earlier repetition and every safe retry, so the
  * key lets only one of them take effect.
  *
- * Without a confirmation, the write is held if this node may lack the key of a retry, or if it conflicts with later
- * changes. */
+ * Without a confirmation, the write is held if this node may lack the key of a retry, or if it could have another
+ * meaning now. The plan, the review of the history (node/history/repeat_review.h) and the gate look for that in turn.
+ */
 #ifndef GS_NODE_CORE_FORKS_REPEAT_H
 #define GS_NODE_CORE_FORKS_REPEAT_H
 
@@ -18,9 +19,18 @@ struct gs_core;
 /* Plans the repetition of the listed item `index`, in `arena`. Returns 0 or GS_ENOMEM. */
 int gs_repeat_plan(const struct gs_core *core, uint32_t index, struct gs_arena *arena, struct gs_repeat **ret_repeat);
 
+/* Records that the write reads or changes an aggregate, for `follows_listed`. */
+void gs_repeat_note_use(const struct gs_core *core, struct gs_repeat *repeat, struct gs_slice type, struct gs_slice id);
+/* Returns the event's change to the aggregate of `like`, or NULL. */
+const struct gs_event_change *gs_repeat_find_change(const struct gs_event *event, const struct gs_event_change *like);
+
+static inline bool gs_repeat_is_held(const struct gs_repeat *repeat) {
+    return !repeat->is_confirmed && (repeat->doubt != NULL || repeat->conflict[0] != '\0' || repeat->has_drawn);
+}
+
 /* True if the write cannot take effect, so it needs no home. */
 static inline bool gs_repeat_is_dry(const struct gs_repeat *repeat) {
-    return repeat->is_preview || (repeat->doubt != NULL && !repeat->is_confirmed);
+    return repeat->is_preview || gs_repeat_is_held(repeat);
 }
 
 /* The gate (enum gs_gate) for a command with `repeat`, whose aggregates must be in memory. It passes if the write may

@@ -15,16 +15,17 @@
 #include "node/core/state/erasure.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/write/spend.h"
-#include "node/model/op_properties.h"
 
 #include <globalstate/json.h>
 #include <globalstate/once.h>
 #include <globalstate/schema.h>
+#include <globalstate/traits.h>
 
 #include <stdio.h>
 
 /* Another attempt of a request can have an earlier timestamp than the lost one. */
 enum { KEY_MARGIN_MS = 5 * 60 * 1000 };
+enum { CHAIN_MAX = 256 }; /* the earlier lost events of an aggregate that a plan reads */
 
 struct planning {
     const struct gs_core *core;
@@ -32,6 +33,13 @@ struct planning {
     struct gs_repeat *repeat;
     struct gs_batch_head head;
     struct gs_event *events; /* of that batch */
+    bool is_forked;          /* the batch comes from a discarded branch */
+    struct {                 /* the batch that find_earlier has decoded last */
+        const uint8_t *record;
+        struct gs_arena arena;
+        struct gs_batch_head head;
+        struct gs_event *events;
+    } earlier;
 };
 
 static struct gs_slice record_of(const struct gs_import *import, const struct gs_import_item *item) {
@@ -62,26 +70,20 @@ static bool inserts(const struct gs_change *change) {
     return change->kind == GS_OP_INSERT;
 }
 
-static bool counts(const struct gs_change *change) {
-    return change->kind == GS_OP_INCREMENT || change->kind == GS_OP_INCREMENT_BC;
-}
-
-static bool pays(const struct gs_change *change) {
-    return change->by < 0 || change->kind == GS_OP_UNSET || gs_op_size_of(change->kind) == GS_OP_SIZE_PAYMENT ||
-           (gs_op_has(change->kind, GS_OPS_OVERWRITES) && change->dot_count > 0);
-}
-
-/* The log does not record whether a batch was atomic. */
-static bool may_be_part_of_trade(const struct planning *planning, const struct gs_event *event) {
-    uint32_t count = 0;
-    bool has_payment = false;
-    for (const struct gs_event *other = planning->events; other < planning->events + planning->head.count; other++) {
-        if (memcmp(other->idempotency.key, event->idempotency.key, sizeof event->idempotency.key) == 0) {
-            count++;
-            has_payment = has_payment || has_change(other, pays);
+/* A `max` or `min` without an effect is not among the changes that are repeated. */
+static bool needs_same_state(const struct gs_event *event) {
+    bool needs = gs_event_may_depend(event) || has_change(event, gs_change_removes);
+    for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
+        for (uint32_t i = 0; !needs && i < on->delta.attempt_count; i++) {
+            needs = gs_op_keeps_best((int)on->delta.attempts[i].kind);
         }
     }
-    return count > 1 && has_payment;
+    return needs;
+}
+
+static bool may_be_atomic(const struct planning *planning, const struct gs_event *event) {
+    const bool is_followed = event + 1 < planning->events + planning->head.count && event[1].idempotency.item > 0;
+    return event->flags != 0 ? (event->flags & GS_EVENT_ATOMIC) != 0 : event->idempotency.item > 0 || is_followed;
 }
 
 /* A member that has applied an event of this incarnation has also sent all that it wrote before this region's return.
@@ -99,13 +101,20 @@ static bool has_events_of_members(const struct gs_core *core) {
     return has;
 }
 
+const struct gs_event_change *gs_repeat_find_change(const struct gs_event *event, const struct gs_event_change *like) {
+    for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
+        if (gs_slice_compare(on->aggregate_type, like->aggregate_type) == 0 &&
+            gs_slice_compare(on->aggregate_id, like->aggregate_id) == 0) {
+            return on;
+        }
+    }
+    return NULL;
+}
+
 static bool share_aggregate(const struct gs_event *a, const struct gs_event *b) {
     bool share = false;
-    for (const struct gs_event_change *x = a->changes; x < a->changes + a->change_count; x++) {
-        for (const struct gs_event_change *y = b->changes; !share && y < b->changes + b->change_count; y++) {
-            share = gs_slice_compare(x->aggregate_type, y->aggregate_type) == 0 &&
-                    gs_slice_compare(x->aggregate_id, y->aggregate_id) == 0;
-        }
+    for (uint32_t i = 0; !share && i < a->change_count; i++) {
+        share = gs_repeat_find_change(b, &a->changes[i]) != NULL;
     }
     return share;
 }
@@ -146,51 +155,129 @@ static const char *find_doubt(const struct planning *planning, const struct gs_e
     if (planning->repeat->home == NULL && !has_events_of_members(core)) {
         return "a region that may have applied a retry is unreachable or behind";
     }
-    if (gs_slice_is(event->event_type, "state.put") && has_change(event, counts)) {
-        return "it saved a counter's total, of which the log has only the difference";
+    if (event->flags == 0 && planning->repeat->args.length > 0) {
+        return "its data is that of a call, but release 0.8 did not record whether it was one";
     }
-    if (planning->repeat->args.length == 0 && may_be_part_of_trade(planning, event)) {
-        return "it belongs to a batch that takes something away, and that may have been atomic";
+    if (may_be_atomic(planning, event)) {
+        return event->flags != 0 ? "it belongs to an atomic batch, whose events are repeated one by one"
+                                 : "it belongs to a batch, and release 0.8 did not record whether that was atomic";
     }
     return planning->repeat->args.length == 0 && has_change(event, inserts)
                ? "it inserts into a list at an unknown position, so the elements would go to the end"
                : NULL;
 }
 
-/* If a claim names an earlier lost write, adds the event that now has that write's key. */
-static int add_predecessor(void *context, const gs_origin *origin, gs_point at) {
-    const struct planning *planning = context;
-    const struct gs_core *core = planning->core;
-    struct gs_repeat *repeat = planning->repeat;
-    if (at.seq <= gs_vector_seq(&core->origins.applied, origin) || at.seq >= repeat->place.event.seq ||
-        repeat->predecessor_count == GS_REPEAT_PREDECESSORS_MAX) {
-        return 0;
-    }
-    const struct gs_import_item *item = &core->import->items[repeat->place.index];
-    while (item > core->import->items && item->seq > at.seq) {
+static bool is_lost(const struct planning *planning, const gs_origin *origin, uint64_t seq) {
+    return seq > gs_vector_seq(&planning->core->origins.applied, origin) && seq < planning->repeat->place.event.seq;
+}
+
+/* Returns an earlier event of the list, which is valid until the next call, or NULL. */
+static const struct gs_event *find_earlier(struct planning *planning, const gs_origin *origin, uint64_t seq) {
+    const struct gs_import *import = planning->core->import;
+    const struct gs_import_item *item = &import->items[planning->repeat->place.index];
+    while (item > import->items && item->seq > seq) {
         item--;
     }
-    if (item->seq != at.seq || !gs_origin_equal(&item->origin, origin)) {
-        return 0;
+    if (item->seq != seq || !gs_origin_equal(&item->origin, origin)) {
+        return NULL;
     }
+    const struct gs_slice record = record_of(import, item);
+    if (planning->earlier.record != record.bytes) {
+        gs_arena_close(&planning->earlier.arena);
+        const int error =
+            gs_import_decode(record, &planning->earlier.arena, &planning->earlier.head, &planning->earlier.events);
+        planning->earlier.record = error == 0 ? record.bytes : NULL;
+    }
+    return planning->earlier.record != NULL ? &planning->earlier.events[item->event] : NULL;
+}
+
+/* Adds the event that now has the key of a result of find_earlier. Returns false if none has repeated it. */
+static bool add_predecessor(const struct planning *planning, const struct gs_event *earlier) {
+    struct gs_repeat *repeat = planning->repeat;
     struct gs_arena arena = {0};
-    struct gs_batch_head head;
-    struct gs_event *events = NULL;
     const struct gs_idempotency_entry *entry = NULL;
-    const int error = gs_import_decode(record_of(core->import, item), &arena, &head, &events);
-    if (error == 0) {
-        struct gs_idempotency key = events[item->event].idempotency;
-        if (!key.present) {
-            gs_import_make_key(&head, item->seq, &key);
-        }
-        (void)gs_idempotency_search(core, &key, &arena, &entry); /* without it, the write needs a confirmation */
+    struct gs_idempotency key = earlier->idempotency;
+    if (!key.present) {
+        gs_import_make_key(&planning->earlier.head, earlier->seq, &key);
     }
-    if (entry != NULL) {
+    (void)gs_idempotency_search(planning->core, &key, &arena, &entry); /* without it, the write needs a confirmation */
+    const bool is_repeated = entry != NULL && !gs_idempotency_is_answer(entry, &(int){0}, &(uint32_t){0});
+    if (is_repeated && repeat->predecessor_count < GS_REPEAT_PREDECESSORS_MAX &&
+        !gs_repeat_is_predecessor(repeat, &entry->origin, entry->seq)) {
         repeat->predecessors[repeat->predecessor_count++] =
             (struct gs_head){.origin = entry->origin, .seq = entry->seq};
     }
     gs_arena_close(&arena);
-    return error;
+    return is_repeated;
+}
+
+/* Follows the earlier lost events of an aggregate, and reports one that the write needs but that is not repeated. */
+static void follow_history(struct planning *planning, const struct gs_event_change *on) {
+    struct gs_repeat *repeat = planning->repeat;
+    uint64_t seq = on->delta.previous;
+    for (uint32_t count = 0; is_lost(planning, &on->delta.origin, seq); count++) {
+        const struct gs_event *earlier = count < CHAIN_MAX ? find_earlier(planning, &on->delta.origin, seq) : NULL;
+        const struct gs_event_change *before = earlier != NULL ? gs_repeat_find_change(earlier, on) : NULL;
+        const struct gs_change *clash = before != NULL ? gs_delta_find_clash(&before->delta, &on->delta) : NULL;
+        const bool is_missing = (repeat->needs_same_state || clash != NULL || count == 0) &&
+                                (before == NULL || !add_predecessor(planning, earlier));
+        repeat->lacks_predecessor[on - repeat->event->changes] |= is_missing;
+        if (is_missing && (repeat->needs_same_state || (clash != NULL && gs_change_removes(clash)))) {
+            gs_repeat_report(repeat, "it builds on earlier lost writes to", on, NULL, " that may not be repeated");
+        }
+        seq = before != NULL ? before->delta.previous : 0;
+    }
+}
+
+static void raise_seen(struct gs_vector *seen, const struct gs_head *head) {
+    if (head != NULL && head->seq > gs_vector_seq(seen, &head->origin)) {
+        (void)gs_vector_set(seen, head); /* an origin that does not fit counts as unseen */
+    }
+}
+
+/* Another branch of a fork has used the same numbers, so nothing is known about the author of a discarded one. */
+static void find_seen(const struct planning *planning) {
+    const struct gs_core *core = planning->core;
+    const gs_origin *author = &planning->head.origin;
+    const struct gs_origin_state *state = gs_registry_find(core, author);
+    struct gs_vector seen = {0};
+    raise_seen(&seen, gs_vector_find(&core->origins.applied, author));
+    for (uint32_t i = 0; state != NULL && i < state->witnessed.count; i++) {
+        raise_seen(&seen, &state->witnessed.heads[i]);
+    }
+    for (const struct gs_import_note *note = core->import->notes; note < core->import->notes + core->import->note_count;
+         note++) {
+        for (const struct gs_buffer *bytes = note->records; bytes < note->records + note->deps_end; bytes++) {
+            struct gs_record record;
+            struct gs_batch_head head;
+            const bool precedes = gs_record_parse(gs_slice_make(bytes->bytes, bytes->length), &record) == 0 &&
+                                  gs_batch_read_head(record.batch.bytes, record.batch.length, &head) == 0 &&
+                                  gs_origin_equal(&head.origin, author) && head.first_seq <= planning->head.first_seq;
+            for (uint32_t i = 0; precedes && i < head.dep_count; i++) {
+                struct gs_head dep;
+                gs_batch_dep(&head, i, &dep);
+                raise_seen(&seen, &dep);
+            }
+        }
+    }
+    if (seen.count > 0 && !planning->is_forked) {
+        planning->repeat->seen = (struct gs_vector){
+            .heads = gs_arena_copy(planning->arena, seen.heads, seen.count * sizeof *seen.heads), .count = seen.count};
+    }
+    gs_vector_close(&seen);
+}
+
+void gs_repeat_note_use(const struct gs_core *core, struct gs_repeat *repeat, struct gs_slice type,
+                        struct gs_slice id) {
+    const uint64_t hash = gs_import_hash(type, id);
+    const uint32_t end =
+        repeat->place.index < core->import->item_count ? repeat->place.index : core->import->item_count;
+    for (uint32_t i = end; !repeat->follows_listed && i > 0; i--) {
+        const struct gs_import_item *item = &core->import->items[i - 1];
+        for (uint32_t j = 0; !item->done && j < item->aggregate_count; j++) {
+            repeat->follows_listed |= item->aggregates[j] == hash;
+        }
+    }
 }
 
 /* The write obtains its rights anew. */
@@ -229,7 +316,9 @@ static int plan_write(struct planning *planning, const struct gs_event *event) {
     struct gs_repeat *repeat = planning->repeat;
     const struct gs_slice data = gs_map_get(event->detached, "data");
     const struct gs_slice args = gs_map_get(data, "args");
-    const bool is_call = args.length > 0 && gs_value_kind(args) == GS_KIND_MAP && gs_map_get(data, "result").length > 0;
+    const bool is_call =
+        args.length > 0 && gs_value_kind(args) == GS_KIND_MAP &&
+        (event->flags != 0 ? (event->flags & GS_EVENT_CALL) != 0 : gs_map_get(data, "result").length > 0);
     if (gs_name_is_reserved(event->event_type) ||
         (is_call && gs_map_get(gs_map_get(event->detached, "metadata"), "migration").length > 0)) {
         repeat->obstacle = "it is an operator's change, such as a rollback or a migration: run its command again";
@@ -249,6 +338,8 @@ static int plan_write(struct planning *planning, const struct gs_event *event) {
     }
     drop_acquisitions(&repeat->write);
     error = renew_grants(&repeat->write, planning->arena);
+    repeat->needs_same_state = !is_call && needs_same_state(event);
+    repeat->versions = gs_arena_alloc(planning->arena, event->change_count * sizeof *repeat->versions);
     repeat->write.internal = false;
     repeat->write.idempotency = event->idempotency;
     if (!event->idempotency.present) {
@@ -258,8 +349,11 @@ static int plan_write(struct planning *planning, const struct gs_event *event) {
          on++) {
         const bool has_home = gs_home_step_of(planning->core, on->aggregate_type) >= GS_HOME_STOPS;
         repeat->home = repeat->home == NULL && has_home ? on : repeat->home;
-        error = gs_delta_visit_claims(&on->delta, add_predecessor, planning);
+        follow_history(planning, on);
+        gs_repeat_note_use(planning->core, repeat, on->aggregate_type, on->aggregate_id);
     }
+    gs_arena_close(&planning->earlier.arena);
+    find_seen(planning);
     repeat->doubt = find_doubt(planning, event);
     return error;
 }
@@ -277,8 +371,8 @@ int gs_repeat_plan(const struct gs_core *core, uint32_t index, struct gs_arena *
     const struct gs_import_note *note = &core->import->notes[item->note];
     const struct gs_head place = {.origin = item->origin, .seq = item->seq};
     const struct gs_trust_entry *author = gs_trust_find_origin(core->config.trust, &item->origin, &item->incarnation);
-    *repeat =
-        (struct gs_repeat){.place = {index, place}, .id = place, .is_forked = !note->found && !note->is_suspension};
+    *repeat = (struct gs_repeat){.place = {index, place}, .id = place};
+    planning.is_forked = !note->found && !note->is_suspension;
     snprintf(repeat->region, sizeof repeat->region, "%s", author != NULL ? author->region : "");
     int error = gs_merged_find_original(core, &repeat->id.origin, &repeat->id.seq);
     error = error != 0 ? error

@@ -10,6 +10,7 @@
 #include "node/core/drain/drain.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
+#include "node/core/forks/merge.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
 #include "node/core/jobs/jobs.h"
@@ -52,6 +53,7 @@ struct list {
     struct gs_trouble *troubles;
     uint32_t count, max;
     bool rejects; /* the node rejects events, which explains why it is behind */
+    bool returns; /* the condition `returning` stands for those that belong to every return */
     struct gs_suspension_report suspension;
 };
 
@@ -255,6 +257,26 @@ static void explain_snapshot(const struct gs_core *core, struct gs_trouble *trou
     }
 }
 
+/* A return that lacks its peers reports what it waits for instead. */
+static bool add_returning(struct list *list) {
+    const struct gs_core *core = list->core;
+    const bool has_peers =
+        core->peers.count > 0 || (core->mode.catching_up && gs_catch_up_needs_peer(core) == GS_DOUBT_NONE);
+    const bool returns = core->origins.self != NULL && !core->mode.retired && !gs_failure_is_waiting(core) &&
+                         has_peers &&
+                         (gs_suspension_holds(core, &core->config.keys.public_key) ||
+                          gs_suspension_must_discard(core) || (core->mode.catching_up && gs_merge_is_pending(core)));
+    struct gs_trouble *trouble = returns ? add(list, "returning", "") : NULL;
+    if (trouble != NULL) {
+        trouble->unready = core->mode.catching_up && !gs_left_behind_is_stale(core);
+        DETAIL(trouble, "this region is returning from a suspension: it removes its unreplicated writes, catches up, "
+                        "and merges them");
+        REMEDY(trouble, "wait, and keep all regions running; globalstate forks then lists the writes that were lost");
+        explain_snapshot(core, trouble);
+    }
+    return returns;
+}
+
 static void add_left_behind(struct list *list) {
     struct gs_trouble *trouble = gs_left_behind_is_stale(list->core) ? add(list, "left_behind", "") : NULL;
     if (trouble == NULL) {
@@ -414,8 +436,8 @@ static void add_launch(struct list *list) {
 }
 
 static void add_held(struct list *list) {
-    if (gs_failure_is_waiting(list->core) && gs_fork_must_discard(list->core)) {
-        return; /* the closing of this region's origin waits in quarantine only until the store is back */
+    if (gs_suspension_must_discard(list->core)) {
+        return; /* the closing of this region's origin waits in quarantine only until the log is truncated */
     }
     for (const struct gs_held *held = gs_quarantine_oldest(list->core); held != NULL; held = held->next) {
         const struct gs_origin_state *origin = gs_registry_find(list->core, &held->origin);
@@ -488,7 +510,8 @@ static bool add_all_untrusted(struct list *list) {
 static void add_rejected(struct list *list, const struct gs_trust_entry *peer) {
     const struct gs_core *core = list->core;
     const struct gs_peer_state *link = gs_members_link(core, &peer->key);
-    for (uint32_t i = 0; link != NULL && i < link->spared_count; i++) {
+    const bool is_closed = list->returns && !gs_merge_is_pending(core); /* the heir has closed this region's origin */
+    for (uint32_t i = 0; link != NULL && !is_closed && i < link->spared_count; i++) {
         const struct gs_origin_state *origin = gs_registry_find(core, &link->spared[i].origin);
         const bool is_rejected =
             origin != NULL && !link->spared[i].forked && strcmp(origin->region, core->origins.self->region) == 0 &&
@@ -723,7 +746,8 @@ static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
         return;
     }
     uint64_t lacking = gs_vector_lacking(&list->core->log.stored, &link->told);
-    struct gs_trouble *trouble = lacking > 0 && !list->rejects ? add(list, "behind", peer->region) : NULL;
+    struct gs_trouble *trouble =
+        lacking > 0 && !list->rejects && !list->returns ? add(list, "behind", peer->region) : NULL;
     if (trouble != NULL) {
         trouble->patience_ms = BEHIND_MS;
         DETAIL(trouble, "this region is missing events that %s has%s: currently %llu", peer->region,
@@ -740,15 +764,20 @@ static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
 uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_troubles, uint32_t max) {
     struct list list = {.core = core, .troubles = ret_troubles, .max = max};
     add_left_behind(&list);
-    add_catching_up(&list);
+    list.returns = add_returning(&list);
+    if (!list.returns) {
+        add_catching_up(&list);
+    }
     list.rejects = add_all_untrusted(&list);
     add_retired(&list);
     if (core->origins.self == NULL || !core->stats.started || core->mode.retired) {
         return list.count;
     }
     list.suspension = gs_suspension_describe(core, NULL);
-    add_fence(&list);
-    add_suspension(&list);
+    if (!list.returns) {
+        add_fence(&list);
+        add_suspension(&list);
+    }
     add_unused_period(&list);
     add_draining(&list);
     add_clock(&list);

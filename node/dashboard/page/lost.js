@@ -16,7 +16,8 @@ const FILTERS = { actor: "Subject", aggregateType: "Type", aggregateId: "ID" };
 /** The heading of each outcome in a preview. The outcomes that need a decision come first. */
 const PREVIEWS = {
   unconfirmed: "Not repeated until you confirm each", rejected: "Rejected", postponed: "Not possible here or now",
-  repeated: "To repeat", retried: "Already retried, so only removed from the list", dismissed: "To dismiss",
+  dependent: "Decided after an earlier write", repeated: "To repeat",
+  retried: "Already retried, so only removed from the list", dismissed: "To dismiss",
 };
 
 /** @param {any} change */

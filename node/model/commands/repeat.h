@@ -11,13 +11,14 @@ struct gs_lost_place {
     struct gs_head event; /* `seq` is 0 for no place */
 };
 
-enum { GS_REPEAT_PREDECESSORS_MAX = 64 };
+enum { GS_REPEAT_PREDECESSORS_MAX = 256 };
 
 /* Why the core has not executed a write that today's rules may allow. The write's error is then GS_EPRECONDITION. */
 enum gs_repeat_hold {
     GS_REPEAT_NOT_HELD,
     GS_REPEAT_PREVIEWED, /* nothing prevents the write */
     GS_REPEAT_NAME_USED, /* the change's `once` name is used */
+    GS_REPEAT_OUTDATED,  /* an aggregate has changed since its history was read */
     GS_REPEAT_DOUBTFUL   /* `doubt`, `conflict` or both are set */
 };
 
@@ -34,17 +35,35 @@ struct gs_repeat {
     /* The change whose home orders the write and its retries. If it is NULL, only the region that decides for `region`
      * may execute the write (node/core/closing/failover.h). */
     const struct gs_event_change *home;
-    /* The events that have repeated the earlier lost writes which this one has superseded. */
+    /* The events that have repeated the earlier lost writes which this one builds on or overwrites. */
     struct gs_head predecessors[GS_REPEAT_PREDECESSORS_MAX];
     uint32_t predecessor_count;
-    bool is_forked; /* the event comes from a discarded branch, whose dots can name other events here */
+    struct gs_vector seen; /* the event's author had applied at least these events; not owned */
+    bool needs_same_state; /* it is no call, and its meaning depends on the state of its aggregates */
+    bool follows_listed;   /* an earlier listed write changes an aggregate that it uses; a call's run adds to this */
+    /* For each change, whether the preceding lost write to its aggregate has not been repeated. */
+    bool lacks_predecessor[GS_EVENT_AGGREGATES_MAX];
 
     /* The caller sets these before the write. */
     bool is_preview, is_confirmed;
+    uint64_t *versions; /* for each change, up to which gs_past_review_repeat has read the history */
 
     /* The write sets these. */
     enum gs_repeat_hold hold;
-    char conflict[GS_PROBLEM_DETAIL_MAX]; /* how the write conflicts with later changes, or "" */
+    bool has_drawn;                       /* the call has used random numbers */
+    char conflict[GS_PROBLEM_DETAIL_MAX]; /* the first conflict with other changes, or ""; the review can set it too */
 };
+
+/* Sets `conflict` to "BEFORE type/id/path AFTER", unless it is set. `path` may be NULL. */
+void gs_repeat_report(struct gs_repeat *repeat, const char *before, const struct gs_event_change *on,
+                      const struct gs_path *path, const char *after);
+bool gs_repeat_is_predecessor(const struct gs_repeat *repeat, const gs_origin *origin, uint64_t seq);
+/* True if the change takes a field, an element, a member or a flag away. */
+bool gs_change_removes(const struct gs_change *change);
+/* Returns a change of `delta` that `lost` would overwrite, or that removes something to which `lost` writes; or NULL.
+ */
+const struct gs_change *gs_delta_find_clash(const struct gs_delta *delta, const struct gs_delta *lost);
+/* True if no reader sees the change, because it only moves rights or marks a deletion. */
+bool gs_change_is_incidental(const struct gs_change *change);
 
 #endif

@@ -195,7 +195,8 @@ void gs_node_act(struct gs_node *node, enum gs_recovery_action action) {
         evacuate(node);
         break;
     case GS_DO_RELOAD:
-        gs_log(GS_LOG_WARNING, "reload", "%s; recovering from the store", why_reload(node));
+        gs_log(gs_recovery_has(node->recovery, GS_MARK_CUT) && node->cut.is_suspension ? GS_LOG_INFO : GS_LOG_WARNING,
+               "reload", "%s; recovering from the store", why_reload(node));
         close_store(node);
         break;
     case GS_DO_DISCARD_CORE:

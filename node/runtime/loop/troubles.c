@@ -50,6 +50,14 @@ static struct gs_trouble *add(struct looking *looking, const char *code, const c
     return trouble;
 }
 
+static bool has_code(const struct gs_trouble *troubles, uint32_t count, const char *code) {
+    bool there = false;
+    for (uint32_t i = 0; i < count; i++) {
+        there = there || strcmp(troubles[i].code, code) == 0;
+    }
+    return there;
+}
+
 static void add_switches(struct looking *looking) {
     if (looking->node->config.are_timers_off) {
         struct gs_trouble *trouble = add(looking, "timers_off", "");
@@ -65,6 +73,21 @@ static void add_switches(struct looking *looking) {
     }
 }
 
+/* A return replaces the core, which is no failure of the store unless an attempt fails. */
+static bool continues_return(struct looking *looking) {
+    const struct gs_node *node = looking->node;
+    const bool continues = node->core == NULL && node->failure.begun_mono_ms == 0 &&
+                           ((gs_recovery_has(node->recovery, GS_MARK_CUT) && node->cut.is_suspension) ||
+                            has_code(node->troubles.seen, node->troubles.count, "returning"));
+    if (continues) {
+        struct gs_trouble *trouble = add(looking, "returning", "");
+        trouble->unready = true;
+        DETAIL(trouble, "this region is returning from a suspension, and is reloading its store");
+        REMEDY(trouble, "wait, and keep all regions running");
+    }
+    return continues;
+}
+
 static void add_store(struct looking *looking, const struct gs_node_status *status) {
     if (gs_recovery_has(looking->node->recovery, GS_MARK_NEEDS_SNAPSHOT)) {
         struct gs_trouble *trouble = add(looking, "state_lost", "");
@@ -73,7 +96,7 @@ static void add_store(struct looking *looking, const struct gs_node_status *stat
                "the states cannot be recovered from the checkpoint and the truncated log: reads and writes fail");
         REMEDY(trouble, "the node loads a snapshot once the connected regions have all of its events; if that does not "
                         "happen, see docs/runbook.md, \"A checkpoint is damaged\"");
-    } else if (!status->store_ok) {
+    } else if (!status->store_ok && !continues_return(looking)) {
         struct gs_trouble *trouble = add(looking, "store_away", "");
         trouble->unready = true;
         DETAIL(trouble, "the store is not writable: reads continue, and writes are rejected");
@@ -216,14 +239,6 @@ static void add_overload(struct looking *looking, const struct gs_node_status *s
                gs_queue_delay_ms(worst, now_ms), gs_queue_name(worst));
         REMEDY(trouble, "reduce the load or add capacity; see docs/runbook.md, \"Requests are slow or fail\"");
     }
-}
-
-static bool has_code(const struct gs_trouble *troubles, uint32_t count, const char *code) {
-    bool there = false;
-    for (uint32_t i = 0; i < count; i++) {
-        there = there || strcmp(troubles[i].code, code) == 0;
-    }
-    return there;
 }
 
 /* Warns before the disk is full. The condition ends at 1.5 times the threshold, so that it does not flap. */

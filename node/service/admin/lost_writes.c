@@ -1,7 +1,7 @@
 /* Repeats or dismisses the listed lost writes, one after the other (node/core/forks/repeat.h). */
 #include "gossip/actor.h"
 #include "node/base/clock.h"
-#include "node/history/past.h"
+#include "node/history/repeat_review.h"
 #include "node/model/actor.h"
 #include "node/model/commands/call.h"
 #include "node/model/commands/repeat.h"
@@ -10,6 +10,7 @@
 #include "node/service/access/caller.h"
 #include "node/service/access/causal.h"
 #include "node/service/handlers.h"
+#include "node/service/history/look.h"
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
 #include "node/store/removal_clock.h"
@@ -18,17 +19,19 @@
 
 #include <stdio.h>
 
-enum { PAGE_WRITES = 1000, PAGE_MS = 2000 };
+enum { PAGE_WRITES = 1000, PAGE_MS = 2000, REVIEWS_MAX = 5 };
 
-enum outcome { REPEATED, RETRIED, DISMISSED, UNCONFIRMED, REJECTED, POSTPONED };
+enum outcome { REPEATED, RETRIED, DISMISSED, UNCONFIRMED, REJECTED, POSTPONED, DEPENDENT };
 
 struct page {
     struct gs_forks_request wanted;
     bool dismisses, is_preview, is_confirmed;
     uint32_t wait_ms, count;
+    uint32_t reviews; /* of the current entry */
     uint64_t end_mono_ms;
     struct gs_command *plan, *write; /* owned; of the current entry */
     struct gs_actor_id player;
+    struct gs_slice player_id; /* its text, or empty */
 };
 
 static void free_commands(void *state) {
@@ -51,10 +54,16 @@ static int ask_for_plan(struct gs_request *request) {
 
 /* Reports the current entry, and continues with the next one. */
 static int conclude(struct gs_request *request, enum outcome outcome, const char *detail) {
-    static const char *const names[] = {"repeated", "retried", "dismissed", "unconfirmed", "rejected", "postponed"};
+    static const char *const names[] = {"repeated", "retried",   "dismissed", "unconfirmed",
+                                        "rejected", "postponed", "dependent"};
     struct page *page = request->state;
     const struct gs_repeat *repeat = page->plan->result.forks.repeat;
     struct gs_buffer *out = &request->response.body;
+    if (page->is_preview && !page->dismisses && page->wanted.event_id.length == 0 && repeat->follows_listed &&
+        outcome != RETRIED && outcome != POSTPONED) {
+        outcome = DEPENDENT;
+        detail = "its outcome depends on an earlier lost write to an aggregate that it uses";
+    }
     gs_json_object(out, NULL);
     gs_json_open_text(out, "eventId");
     gs_past_event_id_write(&repeat->id.origin, repeat->id.seq, out);
@@ -71,10 +80,13 @@ static int conclude(struct gs_request *request, enum outcome outcome, const char
     }
     gs_json_end_object(out);
     page->count++;
+    page->reviews = 0;
     page->wanted.offset = (uint64_t)repeat->place.index + 1;
     page->wanted.settled = outcome <= DISMISSED && !page->is_preview ? repeat->place : (struct gs_lost_place){0};
     return ask_for_plan(request);
 }
+
+static int review(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
 
 static int take_result(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct page *page = request->state;
@@ -98,6 +110,13 @@ static int take_result(struct gs_request *request, struct gs_response *response,
     if (result->replayed || repeat->hold == GS_REPEAT_NAME_USED) {
         return conclude(request, RETRIED, result->replayed && result->error != 0 ? "the retry was rejected" : NULL);
     }
+    if (repeat->hold == GS_REPEAT_OUTDATED) {
+        return page->reviews < REVIEWS_MAX ? gs_await_look(request, review)
+                                           : conclude(request, POSTPONED, "its aggregates keep changing");
+    }
+    if (repeat->has_drawn && !repeat->is_confirmed) {
+        return conclude(request, UNCONFIRMED, "the call draws random numbers, so it can have another effect");
+    }
     if (repeat->hold == GS_REPEAT_DOUBTFUL) {
         snprintf(detail, sizeof detail, "%s%s%s", repeat->doubt != NULL ? repeat->doubt : "",
                  repeat->doubt != NULL && repeat->conflict[0] != '\0' ? "; " : "", repeat->conflict);
@@ -120,8 +139,9 @@ static int take_result(struct gs_request *request, struct gs_response *response,
 }
 
 /* The write keeps its actor, so the rules for that actor apply. The audit log names the operator. */
-static int submit(struct gs_request *request, struct gs_repeat *repeat, struct gs_slice player_id) {
+static int submit(struct gs_request *request, struct gs_repeat *repeat) {
     struct page *page = request->state;
+    gs_command_free(page->write);
     struct gs_command *command = page->write = gs_command_new(GS_COMMAND_WRITE);
     struct gs_action_call *call = command != NULL && repeat->args.length > 0 ? gs_command_add_call(command) : NULL;
     if (command == NULL || (call == NULL && repeat->args.length > 0)) {
@@ -131,7 +151,7 @@ static int submit(struct gs_request *request, struct gs_repeat *repeat, struct g
     if (call != NULL) {
         call->write = repeat->write;
         call->args = repeat->args;
-        call->player = player_id;
+        call->player = page->player_id;
         call->request_id = request->id;
     } else {
         write->writes = &repeat->write;
@@ -148,6 +168,7 @@ static int submit(struct gs_request *request, struct gs_repeat *repeat, struct g
     }
     repeat->is_preview = page->is_preview;
     repeat->is_confirmed = page->is_confirmed;
+    repeat->hold = GS_REPEAT_NOT_HELD;
     write->repeat = repeat;
     write->borrows = true; /* a player's home must not stay in the operator's region */
     command->wait_ms = page->wait_ms;
@@ -155,18 +176,31 @@ static int submit(struct gs_request *request, struct gs_repeat *repeat, struct g
     return gs_await_command(request, command, take_result);
 }
 
+static int review(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct page *page = request->state;
+    struct gs_repeat *repeat = page->plan->result.forks.repeat;
+    struct gs_look look = {0};
+    (void)response;
+    int error = gs_look_open(request, &look, fault);
+    error = error != 0 ? error : gs_past_review_repeat(&look.past, repeat);
+    gs_look_close(&look);
+    *fault = (struct gs_fault){0};
+    page->reviews++;
+    return error != 0 ? conclude(request, POSTPONED, gs_error_message(error)) : submit(request, repeat);
+}
+
 static int repeat_write(struct gs_request *request, struct gs_repeat *repeat) {
     struct page *page = request->state;
     const struct gs_slice actor = repeat->event->actor;
     page->player = gs_actor_id(actor);
     const bool has_player = gs_actor_is_player(actor) || gs_actor_find_player(repeat->event->detached, &page->player);
-    const struct gs_slice player_id = has_player ? gs_actor_id_text(&page->player) : (struct gs_slice){0};
+    page->player_id = has_player ? gs_actor_id_text(&page->player) : (struct gs_slice){0};
     struct gs_fault ban = {0};
     if (gs_bans_until(gs_gateway_bans(request->service->gateway), actor) > gs_removal_clock_ms() ||
-        (has_player && gs_request_check_player_ban(request, player_id, &ban) != 0)) {
+        (has_player && gs_request_check_player_ban(request, page->player_id, &ban) != 0)) {
         return conclude(request, REJECTED, "banned: its actor or player is banned");
     }
-    return submit(request, repeat, player_id);
+    return page->is_confirmed ? submit(request, repeat) : gs_await_look(request, review);
 }
 
 static int take_plan(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

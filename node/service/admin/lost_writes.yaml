@@ -14,7 +14,7 @@
 
       One request handles at most 1,000 entries, for about 2 s. If the response has `next`, send that as `cursor`.
     parameters:
-      - {name: dryRun, in: query, description: "If `true`, nothing changes. Each write is then validated by itself, without the effects of the earlier ones.", schema: {type: string, enum: ["true", "false"]}}
+      - {name: dryRun, in: query, description: "If `true`, nothing changes. A write whose outcome depends on an earlier one is then `dependent`, unless `eventId` selects it.", schema: {type: string, enum: ["true", "false"]}}
       - {name: confirm, in: query, description: "If `true`, the write `eventId` is repeated even if it would be `unconfirmed`.", schema: {type: string, enum: ["true", "false"]}}
       - {$ref: "#/components/parameters/LostEventId"}
       - {$ref: "#/components/parameters/LostActor"}
@@ -67,16 +67,17 @@ LostWriteOutcomes:
           aggregateId: {type: string}
           outcome:
             type: string
-            enum: [repeated, retried, dismissed, unconfirmed, rejected, postponed]
+            enum: [repeated, retried, dismissed, unconfirmed, rejected, postponed, dependent]
             description: |
               The first three remove the entry from the list.
 
               - `repeated`: the node has applied the write.
               - `retried`: a retry or an earlier repetition has used its key or its `once` name.
               - `dismissed`: the write stays lost.
-              - `unconfirmed`: a retry may have been applied, or the write conflicts with later changes.
+              - `unconfirmed`: a retry may have been applied, or the write could have another meaning now.
               - `rejected`: the current state or rules forbid the write, or the node cannot repeat its kind.
               - `postponed`: send the request again later, or to the region that `detail` names.
+              - `dependent`: only in a dry run. An earlier lost write decides which of the other outcomes it gets.
           detail: {type: string, description: "The reason for the outcome."}
     next: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Present if more entries match."}
     warning: {type: string, description: "What to consider before you repeat writes."}

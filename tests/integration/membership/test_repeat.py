@@ -6,6 +6,7 @@ import contextlib
 import glob
 import json
 import os
+import re
 import sys
 import time
 import unittest
@@ -33,6 +34,7 @@ end"""
 RENAME = 'function run(ctx, a) ctx.change("hero", a.hero, {{op = "set", path = "/name", value = a.name}}) end'
 HERO: Json = {"writes": "home", "fields": {"/gems": {"type": "bounded_counter", "initial": 100}}}
 ACCESS = {"read": ["/name"], "write": {"/motto": {"who": ["/name"], "ops": ["set"]}}}
+FAILURES = re.compile(r"store_away|rejects a write|quarantined|catching_up")
 OPERATOR = token("operator", exp=2 ** 31)
 
 
@@ -131,13 +133,15 @@ class Rules(Suspension):
         "named": "repeated", "batch": "repeated repeated", "shop": "repeated", "retries": "retried",
         "renamed": "retried", "poor": "rejected", "spends": "rejected", "capped": "rejected", "banned": "rejected",
         "erased": "rejected", "keyless": "unconfirmed", "sets": "unconfirmed", "calls": "unconfirmed",
-        "guards": "unconfirmed", "sells": "unconfirmed", "deleted": "unconfirmed", "trades": "unconfirmed unconfirmed",
-        "inserts": "unconfirmed", "owned": "repeated", "disowned": "rejected"}
+        "guards": "unconfirmed", "sells": "unconfirmed", "deleted": "unconfirmed", "trades": "repeated repeated",
+        "inserts": "unconfirmed", "owned": "repeated", "disowned": "rejected", "dearer": "unconfirmed"}
+    PREVIEW = {name: words.replace(" repeated", " dependent") for name, words in EXPECTED.items()}
 
     def lose_writes(self) -> None:
         ap = self.ap
         write(ap, "hero/adds", increment("/gold", 5), increment("/gems", -10), key="adds")
-        for name, key in (("buys", "1"), ("buys", "2"), ("poor", "1"), ("banned", "1"), ("retries", "1")):
+        for name, key in (("buys", "1"), ("buys", "2"), ("poor", "1"), ("banned", "1"), ("retries", "1"),
+                          ("dearer", "1")):
             call(ap, "buy", name, key)
         for level in (5, 6):
             write(ap, "hero/climbs", assign("/name", f"level {level}"), key=f"climbs-{level}")
@@ -165,7 +169,8 @@ class Rules(Suspension):
     def play_on(self) -> None:
         eu = self.eu
         write(eu, "hero/adds", increment("/gold", 1000))
-        write(eu, "hero/buys", assign("/coins", 130))
+        write(eu, "hero/buys", increment("/gold", 1))
+        write(eu, "hero/dearer", assign("/coins", 130))
         write(eu, "hero/poor", assign("/coins", 59))
         call(eu, "buy", "retries", "1")
         write(eu, "hero/renamed", increment("/gold", 7), key="another", once="match-1")
@@ -179,11 +184,12 @@ class Rules(Suspension):
     def check_states(self) -> None:
         base = {"coins": 200, "name": "old", "gold": 100, "bag": ["ring"], "gems": 99}
         changed: dict[str, Json] = {
-            "adds": {"gold": 1105, "gems": 89}, "buys": {"coins": 10, "swords": 2}, "climbs": {"name": "level 6"},
+            "adds": {"gold": 1105, "gems": 89}, "buys": {"coins": 80, "swords": 2, "gold": 101},
+            "climbs": {"name": "level 6"}, "dearer": {"coins": 130}, "trades": {"gold": 109},
             "named": {"gold": 107}, "renamed": {"gold": 107}, "batch": {"gold": 111}, "poor": {"coins": 59},
             "retries": {"coins": 140, "swords": 1}, "spends": {"gems": 39}, "sets": {"name": "later"},
             "calls": {"name": "later"}, "guards": {"gold": 20}, "sells": {"bag": []}, "capped": {}, "banned": {},
-            "keyless": {}, "trades": {}, "inserts": {}, "owned": {"motto": "mine"}, "disowned": {"name": "later"}}
+            "keyless": {}, "inserts": {}, "owned": {"motto": "mine"}, "disowned": {"name": "later"}}
         self.cluster.wait_converged()
         self.assertEqual({name: {"bag": [], **self.state("hero/" + name)} for name in changed},
                          {name: {**base, **fields} for name, fields in changed.items()})
@@ -193,13 +199,14 @@ class Rules(Suspension):
     def check_preview(self) -> None:
         versions = [self.eu.call("GET", f"/state/hero/{name}").json["version"] for name in ("adds", "buys")]
         preview = settle(self.ap, "&dryRun=true")
-        self.assertEqual(outcomes(preview), self.EXPECTED)
+        self.assertEqual(outcomes(preview), self.PREVIEW)
         details = {item.get("aggregateId"): item.get("detail", "") for item in preview}
         for name, word in (("poor", "too poor"), ("sets", "hero/sets/name"), ("keyless", "Idempotency-Key"),
-                           ("guards", "hero/guards/gold"), ("capped", "rule_violated"), ("banned", "banned")):
+                           ("guards", "hero/guards/gold"), ("capped", "rule_violated"), ("banned", "banned"),
+                           ("dearer", "hero/dearer/coins"), ("deleted", "deleted")):
             self.assertIn(word, details[name])
-        self.assertEqual(outcomes(settle(self.us, "&dryRun=true")), {**self.EXPECTED, "shop": "postponed"})
-        self.assertEqual(outcomes(settle(self.us, "&dryRun=true&actor=player:buys")), {"buys": "repeated repeated"})
+        self.assertEqual(outcomes(settle(self.us, "&dryRun=true")), {**self.PREVIEW, "shop": "postponed"})
+        self.assertEqual(outcomes(settle(self.us, "&dryRun=true&actor=player:buys")), {"buys": "repeated dependent"})
         self.assertRegex(self.command(self.us, 0, "repeat", "--type", "hero", "--id", "adds"),
                          r"(?s)^to repeat [^\n]* hero/adds [^\n]*\n1 to repeat\n.*storedIn.*--yes")
         self.cluster.wait_converged()
@@ -236,16 +243,16 @@ class Rules(Suspension):
             runs = [item for items in pool.map(settle, [*self.cluster, self.ap]) for item in items]
         runs += settle(self.ap)  # for those that a busy machine has postponed
         repeated = [item["eventId"] for item in runs if item["outcome"] == "repeated"]
-        self.assertEqual((len(repeated), len(set(repeated))), (11, 11), runs)
+        self.assertEqual((len(repeated), len(set(repeated))), (13, 13), runs)
         self.check_states()
         self.assertEqual(call(self.us, "buy", "buys", "2").headers["idempotency-replayed"], "true")
         write(self.us, "stock/shop", increment("/left", -1), key="shop")
         write(self.us, "hero/named", increment("/gold", 7), key="third", once="match-1")
         self.check_states()
-        self.wait_listed(15)
+        self.wait_listed(14)
         self.us.stop()
         self.us.start()
-        self.assertEqual(count_listed(self.us), 15)
+        self.assertEqual(count_listed(self.us), 14)
         self.cluster.wait_linked()
 
         ids = {item.get("aggregateId"): item["eventId"] for item in runs}
@@ -256,10 +263,10 @@ class Rules(Suspension):
         self.command(self.eu, 0, "repeat", "--event", ids["sets"], "--confirm", "--yes")
         self.cluster.wait_converged()
         self.assertEqual((self.state("hero/keyless")["gold"], self.state("hero/sets")["name"]), (105, "lost"))
-        self.wait_listed(13)
-        self.assertIn("13 to dismiss", self.command(self.eu, 0, "dismiss"))
+        self.wait_listed(12)
+        self.assertIn("12 to dismiss", self.command(self.eu, 0, "dismiss"))
         wait_for("the notice", lambda: "writes_lost" in str(self.eu.call("GET", "/health").json))
-        self.assertEqual(len(json.loads(self.command(self.eu, 0, "dismiss", "--yes", "--json"))["items"]), 13)
+        self.assertEqual(len(json.loads(self.command(self.eu, 0, "dismiss", "--yes", "--json"))["items"]), 12)
         self.wait_listed(0)
         for node in self.cluster:
             wait_for("health", lambda: "writes_lost" not in str(node.call("GET", "/health").json))
@@ -273,10 +280,15 @@ class LaterChanges(Suspension):
         "plan": 'function run(ctx, a) ctx.schedule("hero", a.hero, "k", "rename", a, ctx.now + 600000) end',
         "forge": 'function run(ctx, a) local ids = {ctx.create("hero", {n = 1}), ctx.create("item", {n = 2}), '
                  'ctx.create("item", {n = 3})} ctx.change("hero", a.hero, {{op = "increment", path = "/gold", '
-                 'by = -10}}) return ids end'}
+                 'by = -10}}) return ids end',
+        "roll": 'function run(ctx, a) ctx.change("hero", a.hero, {{op = "increment", path = "/gold", '
+                'by = ctx.random(2)}}) end',
+        "copy": 'function run(ctx, a) ctx.change("hero", a.hero, {{op = "increment", path = "/gold", '
+                'by = ctx.read("hero", "alone").coins}}) end'}
     EXPECTED = {"undone": "unconfirmed rejected", "saved": "unconfirmed", "alone": "repeated", "granted": "repeated",
                 "gone": "unconfirmed", "stamped": "unconfirmed", "timed": "unconfirmed", "ends": "unconfirmed",
-                "left": "unconfirmed", "right": "unconfirmed", "numbered": "unconfirmed"}
+                "left": "unconfirmed", "right": "unconfirmed", "numbered": "unconfirmed", "rolls": "unconfirmed",
+                "copies": "repeated", "reborn": "unconfirmed"}
 
     def test_a_repetition_respects_what_happened_later(self) -> None:
         self.start()
@@ -298,6 +310,11 @@ class LaterChanges(Suspension):
         call(ap, "rename", "numbered", "1", name=5)
         write(ap, "hero/ends", op("expire", inSeconds=2), key="ends")
         expiry = time.monotonic() + 2
+        call(ap, "roll", "rolls", "1")
+        call(ap, "copy", "copies", "1")
+        write(ap, "hero/reborn", increment("/gold", 5), key="reborn")
+        halves = [event("note/half", increment("/swords")), event("hero/smith", increment("/gold", -1))]
+        succeed(ap.call("POST", "/events", {"atomic": True, "events": halves}, {"Idempotency-Key": "halves"}))
         swap = [event("hero/" + name, assign("/name", "swapped")) for name in ("left", "right")]
         succeed(ap.call("POST", "/events", {"atomic": True, "events": swap}, {"Idempotency-Key": "swap"}))
         created = call(ap, "forge", "smith", "1").json["result"]
@@ -310,16 +327,25 @@ class LaterChanges(Suspension):
             call(eu, action, name, "2", name="later")
         for name in ("left", "numbered"):
             write(eu, "hero/" + name, assign("/name", "later"))
-        self.bring_back(14)
+        write(eu, "hero/reborn", op("expire", inSeconds=1))
+        wait_for("the expiry", lambda: "gs.expired" in str(eu.call("GET", "/events/hero/reborn").json), 60)
+        write(eu, "hero/reborn", increment("/gold", 1))
+        logged = len(ap.log())
+        self.bring_back(19)
+        self.assertEqual([line for line in ap.log()[logged:].splitlines() if FAILURES.search(line)], [])
+        self.assertIn("returning", ap.log()[logged:])
         time.sleep(max(0, expiry - time.monotonic()))
 
         self.assertEqual(eu.call("POST", "/forks/refused/dismiss", {"dryRun": True}).status, 400)
         self.command(eu, 2, "dismiss", "--reason", "a mistake", "--yes")
+        preview = outcomes(settle(self.us, "&dryRun=true"))
+        self.assertEqual([preview[name] for name in ("rolls", "copies")], ["unconfirmed", "dependent"])
+        self.assertEqual(outcomes(settle(ap, "&aggregateId=half")), {"half": "unconfirmed"})
         items = settle(self.us)
         self.assertEqual(outcomes([item for item in items if item["eventType"] != "forge"]),
-                         {**self.EXPECTED, "born": "repeated"})
+                         {**self.EXPECTED, "born": "repeated", "half": "postponed", "smith": "unconfirmed"})
         self.cluster.wait_converged()
-        gold = {"undone": 100, "saved": 150, "granted": 107, "smith": 90}
+        gold = {"undone": 100, "saved": 150, "granted": 107, "smith": 90, "copies": 107, "reborn": 1}
         self.assertEqual({name: self.state("hero/" + name)["gold"] for name in gold}, gold, items)
         self.assertEqual((self.state(born), self.state("hero/alone")["coins"]), ({"gems": 65}, 7))
         self.assertEqual(str(eu.call("GET", "/events/hero/granted").json).count("'once': 'reward'"), 1)
