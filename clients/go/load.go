@@ -41,7 +41,7 @@ var askRoom = &request{
 	headers: map[string]string{"Prefer": "room"},
 }
 
-// addDeadline appends the remaining time, less the way back, to the application's preferences.
+// addDeadline appends the mark of a retry and the remaining time, less the way back, to the application's preferences.
 func addDeadline(headers map[string]string, r *request, deadline time.Time) {
 	ms := time.Until(deadline).Milliseconds()
 	if ms > 5000 {
@@ -49,7 +49,10 @@ func addDeadline(headers map[string]string, r *request, deadline time.Time) {
 	} else if ms -= ms / 5; ms < 1 {
 		ms = 1
 	}
-	if headers["Prefer"] = fmt.Sprint("deadline=", ms); r.headers["Prefer"] != "" {
+	if headers["Prefer"] = fmt.Sprint("deadline=", ms); r.isRetry {
+		headers["Prefer"] = "retry, " + headers["Prefer"]
+	}
+	if r.headers["Prefer"] != "" {
 		headers["Prefer"] = r.headers["Prefer"] + ", " + headers["Prefer"]
 	}
 }

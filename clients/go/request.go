@@ -28,6 +28,7 @@ type request struct {
 	overSocket    bool
 	skipsSocket   bool // this attempt has already waited for the WebSocket in vain
 	isAction      bool
+	isRetry       bool // the write has a key, and an earlier attempt is uncertain
 	asksName      bool // the causal token of the response does not count
 }
 

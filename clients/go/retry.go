@@ -136,6 +136,9 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 			target = shard.findDecider(ctx, region, r.regionName, answeredAt, deadline)
 			answeredAt = time.Now()
 		}
+		if isRetry := p.uncertain != nil && r.headers[keyHeader] != ""; isRetry != r.isRetry {
+			r.isRetry = isRetry // Calls share some requests, which must therefore not be assigned to.
+		}
 		var a attempt
 		// A write that took every new name would never meet it behind a balancer that alternates between regions.
 		if namesRegion && p.uncertain == nil && misses&(misses-1) == 0 {
@@ -229,10 +232,10 @@ func followsLookup(problem *Problem, r *request) bool {
 		return false // The earlier attempt may have preceded a split.
 	}
 	if !r.isAction {
-		return problem.Status != http.StatusUnauthorized && problem.Status != http.StatusForbidden
+		return problem.Status != http.StatusUnauthorized && problem.Status != http.StatusForbidden && problem.Status < 500
 	}
 	switch problem.Code {
-	case InsufficientRights, "wrong_season", "erased", "home_unreachable":
+	case InsufficientRights, "wrong_season", "erased":
 		return true
 	}
 	return problem.Status == http.StatusUnprocessableEntity && problem.Code != "too_large"

@@ -9,6 +9,7 @@ import re
 import sys
 import time
 import urllib.parse
+import uuid
 from typing import Any, Dict, List, Optional, Tuple
 
 Json = Dict[str, Any]
@@ -31,10 +32,12 @@ class Router:
     def call(self, method: str, path: str, body: Optional[Json] = None, expected: int = 0) -> Tuple[int, Json]:
         """Repeats the request until its outcome is known. Raises an error for a failure other than `expected`.
 
-        Every request of this program is safe to repeat."""
+        Every request of this program is safe to repeat. The key and `Prefer: retry` keep a delayed attempt of a write
+        from succeeding after a later one was rejected."""
+        headers = {**self.headers, "Idempotency-Key": uuid.uuid4().hex} if path == "/events" else dict(self.headers)
         while True:
             try:
-                self.connection.request(method, path, None if body is None else json.dumps(body), self.headers)
+                self.connection.request(method, path, None if body is None else json.dumps(body), headers)
                 response = self.connection.getresponse()
                 status, text = response.status, response.read().decode()
                 if status < 300 or status == expected:
@@ -45,6 +48,7 @@ class Router:
             except (OSError, http.client.HTTPException) as error:
                 print(f"retrying {method} {path}: {error}", file=sys.stderr)
                 self.connection.close()
+            headers["Prefer"] = "retry"
             time.sleep(0.25)
 
     def write(self, wallet: str, event_type: str, once: str, ops: List[Json], data: Json, expected: int = 0) -> bool:

@@ -20,7 +20,7 @@ struct gs_http_client {
     struct gs_buffer url;
     size_t base_length;
     struct gs_shard shard;
-    bool borrows;
+    bool borrows, is_retry;
 };
 
 _Atomic unsigned gs_http_unauthorized_count;
@@ -121,11 +121,27 @@ void gs_http_client_name_shard(struct gs_http_client *client, struct gs_shard sh
     }
 }
 
+void gs_http_client_mark_retry(struct gs_http_client *client, bool is_retry) {
+    client->is_retry = is_retry;
+}
+
+/* If a reused connection closes, libcurl resends the request by itself, which would hide an unknown outcome. */
+/* NOLINTNEXTLINE(readability-non-const-parameter): the type is libcurl's */
+static int send_once(void *context, char *peer, char *local, int peer_port, int local_port) {
+    struct gs_http_answer *answer = context;
+    const bool is_resent = answer->is_sent;
+    (void)peer, (void)local, (void)peer_port, (void)local_port;
+    answer->is_sent = true;
+    return is_resent ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+}
+
 static int perform(struct gs_http_client *client, struct curl_slist *headers, struct gs_http_answer *answer,
                    struct gs_problem *problem) {
     char reason[CURL_ERROR_SIZE] = "";
     answer->body.length = 0;
     answer->status = 0;
+    answer->is_sent = false;
+    curl_easy_setopt(client->curl, CURLOPT_PREREQDATA, answer);
     curl_easy_setopt(client->curl, CURLOPT_URL, client->url.bytes);
     curl_easy_setopt(client->curl, CURLOPT_HTTPHEADER, headers);
     curl_easy_setopt(client->curl, CURLOPT_WRITEDATA, &answer->body);
@@ -134,7 +150,9 @@ static int perform(struct gs_http_client *client, struct curl_slist *headers, st
     curl_easy_setopt(client->curl, CURLOPT_ERRORBUFFER, NULL);
     if (result != CURLE_OK) {
         return gs_problem_set(problem, GS_EIO, "", "%s: %s", (const char *)client->url.bytes,
-                              reason[0] != '\0' ? reason : curl_easy_strerror(result));
+                              result == CURLE_ABORTED_BY_CALLBACK ? "the connection was closed"
+                              : reason[0] != '\0'                 ? reason
+                                                                  : curl_easy_strerror(result));
     }
     curl_easy_getinfo(client->curl, CURLINFO_RESPONSE_CODE, &answer->status);
     gs_http_unauthorized_count += answer->status == 401 ? 1 : 0;
@@ -164,7 +182,10 @@ int gs_http_client_call(struct gs_http_client *client, const char *method, const
     char header[300];
     snprintf(header, sizeof header, "Idempotency-Key: %s", idempotency_key != NULL ? idempotency_key : "");
     first.data = header;
-    return perform(client, idempotency_key != NULL ? &first : first.next, answer, problem);
+    char retry[] = "Prefer: retry";
+    struct curl_slist marked = {.data = retry, .next = &first};
+    curl_easy_setopt(client->curl, CURLOPT_PREREQFUNCTION, idempotency_key != NULL ? send_once : NULL);
+    return perform(client, idempotency_key == NULL ? first.next : client->is_retry ? &marked : &first, answer, problem);
 }
 
 int gs_http_client_json(struct gs_http_client *client, const char *method, const char *path, struct gs_slice body,

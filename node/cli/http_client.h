@@ -23,8 +23,11 @@ void gs_http_client_bypass_proxy(struct gs_http_client *client);
 void gs_http_client_name_shard(struct gs_http_client *client, struct gs_shard shard);
 /* Sends the header `Home: borrow` with all later requests. */
 void gs_http_client_borrow_homes(struct gs_http_client *client);
+/* Sets whether later requests with an idempotency key have the header `Prefer: retry`. */
+void gs_http_client_mark_retry(struct gs_http_client *client, bool is_retry);
 
 struct gs_http_answer {
+    bool is_sent;          /* the request may have reached the node */
     long status;           /* HTTP status, 0 if there was no answer */
     struct gs_buffer body; /* reused from call to call */
 };

@@ -2,7 +2,11 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
+#include "node/base/items.h"
 #include "node/cli/request.h"
+
+#include <globalstate/json.h>
+#include <globalstate/json_response.h>
 
 #include <stdlib.h>
 
@@ -34,14 +38,30 @@ struct gs_option gs_option_move_homes(void) {
                               .flag = &moves_homes};
 }
 
+/* These are the responses that clients/SPECIFICATION.md calls uncertain. */
+static bool has_unknown_outcome(const struct gs_sender_connection *connection) {
+    const struct gs_http_answer *answer = &connection->answer;
+    if (connection->error != 0 || answer->status != 503) {
+        return connection->error != 0 ? answer->is_sent : answer->status >= 500;
+    }
+    struct gs_buffer problem = {0};
+    const int error = gs_json_parse_response(gs_contents_of(&answer->body), &problem, NULL);
+    const struct gs_slice code = error == 0 ? gs_map_text(gs_contents_of(&problem), "code") : (struct gs_slice){0};
+    const bool is_unknown =
+        code.length == 0 || gs_slice_is(code, "store_outcome_unknown") || gs_slice_is(code, "shutting_down");
+    gs_buffer_close(&problem);
+    return is_unknown;
+}
+
 int gs_sender_send(struct gs_sender_connection *connection, const struct gs_sender_request *request) {
     const uint64_t deadline_ms = gs_mono_ms() + RETRY_MS_MAX;
     gs_http_client_name_shard(connection->client, request->shard);
     if (!moves_homes) {
         gs_http_client_borrow_homes(connection->client);
     }
-    for (;;) {
+    for (connection->follows_unknown = false;;) {
         const uint64_t began_us = gs_mono_us();
+        gs_http_client_mark_retry(connection->client, connection->follows_unknown);
         connection->error = gs_http_client_call(connection->client, request->method, request->path, request->body,
                                                 request->idempotency_key, &connection->answer, &connection->problem);
         connection->elapsed_us = gs_mono_us() - began_us;
@@ -51,6 +71,7 @@ int gs_sender_send(struct gs_sender_connection *connection, const struct gs_send
         if (!retries || gs_mono_ms() >= deadline_ms) {
             return connection->error;
         }
+        connection->follows_unknown = connection->follows_unknown || has_unknown_outcome(connection);
         gs_cli_pause(PAUSE_MS);
     }
 }

@@ -14,6 +14,7 @@ struct gs_sender_connection {
     int error; /* of gs_http_client_call, with `problem` */
     struct gs_problem problem;
     uint64_t elapsed_us;
+    bool follows_unknown; /* an earlier attempt of the request has an unknown outcome */
 };
 
 /* All members are borrowed. */

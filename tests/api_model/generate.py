@@ -97,6 +97,8 @@ class Draws:
         rng, key, region = self.rng, self.any_key(), self.any_region()
         words, chance = self.words(key, region), rng.random()
         options = {"keyed": True} if rng.random() < 0.3 else {}
+        if options and self.count % 3 != 1:
+            options["marked"] = True
         options.update(self.transport())
         if rng.random() < 0.02:
             options["probe"] = True  # sent even if the home is unreachable, which takes a second
@@ -165,7 +167,7 @@ class Draws:
         words = self.words(key, region)
         ops = self.rng.choice([words.ops(), words.change(self.rng.choice(PLAYER_FIELDS))])
         return self.step("patch", region, on=key, player=player, ops=ops, keyed=self.rng.random() < 0.4,
-                         **self.transport())
+                         marked=self.count % 2 == 0, **self.transport())
 
     def retry(self) -> Step:
         options = {"altered": True} if self.rng.random() < 0.15 else self.transport()

@@ -233,6 +233,12 @@ class Recipes(Draws):
         yield self.step("rollback", on=self.key, **self.rng.choice([{"to": first}, {"cancel": self.count}]))
 
     def make_retry(self) -> Steps:
+        if type_of(self.key) != VOLATILE_TYPE and self.count % 2 == 0:
+            yield self.patch(op("require", "/claims", min=1000), op("increment", "/claims", by=-1000), keyed=True,
+                             marked=True)
+            rejected = self.count
+            yield self.patch(op("increment", "/claims", by=1000))
+            yield self.step("retry", self.any_region(), of=rejected)
         yield self.touch(keyed=True) if type_of(self.key) == VOLATILE_TYPE else self.patch(
             op("increment", "/claims", by=1), keyed=True)
         yield self.step("retry", self.any_region(), of=self.count)

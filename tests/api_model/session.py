@@ -55,7 +55,7 @@ class Version:
 
 @dataclass
 class Sent:
-    """An accepted request with an Idempotency-Key."""
+    """A request whose Idempotency-Key is recorded: an accepted one, or a rejected one with `Prefer: retry`."""
 
     request: tuple[str, str, Any, dict[str, str]]
     region: str

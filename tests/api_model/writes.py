@@ -38,7 +38,10 @@ class Write:
         # Homes and rights remain available while a drained or suspended region is stopped.
         self.reaches_all = self.world.is_linked or session.regions.drained is not None or session.regions.is_suspended
         self.headers = {"Wait": str(LINKED_WAIT_MS if self.reaches_all else SEPARATED_WAIT_MS)}
-        if "deadline" in step:  # only for the first attempt, whose rejection must leave no trace
+        self.is_marked = bool(step.get("keyed") and step.get("marked"))  # as if an earlier attempt were delayed
+        if self.is_marked:
+            self.headers["Prefer"] = "retry"
+        elif "deadline" in step:  # only for the first attempt, whose rejection must leave no trace
             self.headers["Prefer"] = f"deadline={step['deadline']}"
         if step.get("keyed"):
             self.headers["Idempotency-Key"] = f"key-{session.serial}-{step['n']}"
@@ -206,7 +209,7 @@ class Write:
 
         def is_transient(answer: Answer) -> bool:
             code = code_of(answer)
-            if self.headers.pop("Prefer", None) == "deadline=0" and answer.status < 400:
+            if not self.is_marked and self.headers.pop("Prefer", None) == "deadline=0" and answer.status < 400:
                 raise Difference("write: applied after its deadline", text(self.step))
             if code == "insufficient_rights":  # a loaded machine can make a linked region look unreachable
                 return answer.json.get("reason") == "unreachable" and not self.may_lack_rights
@@ -214,12 +217,18 @@ class Write:
                 return "expired" not in answer.json["detail"]
             return code in TRANSIENT and not (code == "home_unreachable" and self.home_is_unreachable())
 
+        def tries_again(answer: Answer) -> bool:
+            is_repeated = is_transient(answer)
+            if is_repeated and self.is_marked and is_final(answer):  # the rejection has used up the key
+                self.headers["Idempotency-Key"] += "+"
+            return is_repeated
+
         if not self.world.is_linked:
             time.sleep(0.002)  # so that the nodes' clocks order concurrent writes as the model's clock does
         loans = Loans(self.session, self.step, set(self.keys) - set(self.chosen), self.headers)
         request = self.request()
         named = {self.session.name(key): key for key in self.keys if key not in self.chosen}
-        answer = self.session.regions.call(self.region, *request, transient=is_transient, actor=self.actor,
+        answer = self.session.regions.call(self.region, *request, transient=tries_again, actor=self.actor,
                                            via=self.step.get("via", "json"), follows=list(named))
         self.period.end(time.time())
         if self.mode == "batch" and code_of(answer) != "draining":
@@ -229,7 +238,8 @@ class Write:
         is_refused = answer.status >= 400 or answer.status == 207 and all(
             "error" in result for result in answer.json["events"])
         is_recorded = b'"status":503' not in answer.body and b'"reason":"unreachable"' not in answer.body
-        if self.step.get("keyed") and not is_refused and is_recorded:
+        is_kept = not is_refused or self.is_marked and (answer.status == 207 or is_final(answer))
+        if self.step.get("keyed") and is_kept and is_recorded:
             self.session.sent[self.step["n"]] = Sent(request, self.region, answer, self.keys, self.actor)
         self.follow_up(answer)
         loans.check(self.written)
@@ -406,6 +416,13 @@ class Write:
                 self.session.regions.synchronise()
 
 
+def is_final(answer: Answer) -> bool:
+    """Whether the node records this rejection of a marked retry (docs/api-reference.md)."""
+    unsettled = ("version_conflict", "not_caught_up", "causal_token_lost", "region_retired", "cross_shard")
+    return (answer.status in (400, 404, 409, 410, 412, 422) and code_of(answer) not in unsettled
+            and "failover" not in answer.json)
+
+
 def events_of(step: Step) -> list[dict[str, Ops]]:
     if "events" in step:
         return step["events"]
@@ -489,7 +506,15 @@ def retry(session: Session, step: Step) -> None:
         expect_refusal("reused key", answer.status, answer.json if answer.body else {}, ["idempotency_key_reused"])
         return
     via = "json" if path.endswith("/rollback") else step.get("via", "json")  # a WebSocket has no rollback route
+    headers = {name: value for name, value in headers.items() if value != "retry"}  # like the delayed first attempt
     answer = session.regions.call(region, method, path, body, headers, actor=actor, via=via)
+    if sent.answer.status >= 400:
+        shown = ("code",) if actor.startswith("player:") else ("code", "reason")  # the read access may have changed
+        expect_status("retry of a final rejection", answer, sent.answer.status)
+        expect("retry: rejection", *([each.json.get(name) for name in shown] for each in (answer, sent.answer)))
+        for key in sent.keys:
+            session.verify("after a retry", key, region)
+        return
     expect_status("retry", answer, 200, 201, 204, 207)
     expect("retry: Idempotency-Replayed", answer.headers.get("idempotency-replayed"), "true")
     expect("retry: Location", answer.headers.get("location"), sent.answer.headers.get("location"))

@@ -186,6 +186,7 @@ process_tests = [
   ['lost_keys', files('storage/test_lost_keys.py'), [], 300],
   ['keep', files('storage/test_keep.py'), [], 120],
   ['retries', files('api/test_retries.py'), [], 240],
+  ['final_rejections', files('api/test_final_rejections.py'), [], 120],
   ['new_ids', files('api/test_new_ids.py'), [], 240],
   ['late_retries', files('api/test_late_retries.py'), [], 120],
   ['truncation', files('history/test_truncation.py'), [], 120],

@@ -301,6 +301,14 @@ test('simulation-turns', executable(
   kwargs: unoptimized_test,
 ), suite: 'simulation', timeout: 300)
 
+test('simulation-retries', executable(
+  'test_retries',
+  files('test_retries.c'),
+  link_with: simulation,
+  dependencies: [core, verdicts, test_batches, cmocka],
+  kwargs: unoptimized_test,
+), suite: 'simulation', timeout: 120)
+
 # Scenarios, a file each.
 transcript = executable(
   'transcript',

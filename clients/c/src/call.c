@@ -315,7 +315,8 @@ static int attempt(struct gs_async *client, struct call *call) {
                                          .shard = client->policy.routing.name,
                                          .region = call->retry.name,
                                          .timeout_ms = timeout_ms,
-                                         .asks_room = call->retry.asks_room};
+                                         .asks_room = call->retry.asks_room,
+                                         .follows_unknown = call->retry.uncertain};
     call->attempt_ms = timeout_ms;
     call->attempt_id = call->task.id * ATTEMPT_IDS + (call->attempt_id + 1) % ATTEMPT_IDS;
     call->token_serial = client->loop->token_serial;

@@ -264,6 +264,7 @@ static int try_once(struct gs_client *client, struct gs_client *shard, const str
         .shard = shard->policy.routing.name,
         .region = retry->name,
         .timeout_ms = timeout_ms,
+        .follows_unknown = retry->uncertain,
     };
     enum gs_sent sent = GS_SENT_NOT;
     int error = gs_exchange(client->root->curl, &client->root->pool, &exchange, &client->response, &sent);

@@ -95,6 +95,7 @@ void gs_exchange_add_preferences(const struct gs_exchange *exchange, struct gs_t
         gs_text_add(out, value);
         gs_text_add(out, value[0] != '\0' ? ", " : "");
     }
+    gs_text_add(out, exchange->follows_unknown && exchange->key[0] != '\0' ? "retry, " : "");
     gs_text_add(out, exchange->asks_room ? "room, deadline=" : "deadline=");
 }
 

@@ -32,6 +32,7 @@ struct gs_exchange {
     const char *region;                     /* the value of the Idempotency-Region header, or "" */
     uint32_t timeout_ms;
     bool asks_room;
+    bool follows_unknown; /* an earlier attempt of the call is uncertain */
 };
 
 /* Returns true if the header line is a Prefer header. */

@@ -377,10 +377,10 @@ static bool follows_key_lookup(const struct gs_retry *retry, long status) {
         return false; /* the earlier attempt may have preceded a split */
     }
     if (!retry->is_action) {
-        return status != 401 && status != 403;
+        return status != 401 && status != 403 && status < 500;
     }
     return (status == 422 && strcmp(code, "too_large") != 0) || strcmp(code, "insufficient_rights") == 0 ||
-           strcmp(code, "wrong_season") == 0 || strcmp(code, "erased") == 0 || strcmp(code, "home_unreachable") == 0;
+           strcmp(code, "wrong_season") == 0 || strcmp(code, "erased") == 0;
 }
 
 /* Only a region that looked up the idempotency key can establish that an earlier attempt was not applied. */

@@ -52,6 +52,9 @@ namespace GlobalState
         /// <summary>The header Idempotency-Region, or null.</summary>
         public string RegionName { get; set; }
 
+        /// <summary>True if the write has a key, and an earlier attempt is uncertain.</summary>
+        public bool IsRetry { get; set; }
+
         public bool NeedsGeneratedKey { get; private set; }
 
         public TimeSpan? Timeout { get; set; }
@@ -126,7 +129,7 @@ namespace GlobalState
         public string Prefer(long deadline)
         {
             int left = Math.Max(1, Timing.Until(deadline)), ms = left - Math.Min(left / 5, MaxWayBackMs);
-            return (string.IsNullOrEmpty(preferences) ? "" : preferences + ", ") +
+            return (string.IsNullOrEmpty(preferences) ? "" : preferences + ", ") + (IsRetry ? "retry, " : "") +
                 "deadline=" + ms.ToString(CultureInfo.InvariantCulture);
         }
 

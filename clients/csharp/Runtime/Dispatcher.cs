@@ -211,6 +211,7 @@ namespace GlobalState
                 Link decider = !progress.AsksForHeir ? chosen
                     : await target.FindDeciderAsync(chosen, call.RegionName, progress, cancel).ConfigureAwait(false);
                 Link link = decider ?? chosen;
+                call.IsRetry = progress.IsUncertain && call.Key != null;
                 Attempt attempt = decider == null
                     ? new Attempt(Outcome.NotApplied, new TimeoutException($"{link.Region} has no heir yet."), false)
                     : await target.AttemptAsync(link, call, progress, cancel).ConfigureAwait(false);

@@ -95,8 +95,9 @@ namespace GlobalState
         }
 
         // True if the region looked up the key before it rejected the call (specification, rules 3.4 and 13.4).
-        private bool FollowsLookup(ProblemException problem) => !call.IsAction ? !Handshake.IsDenial(problem)
+        private bool FollowsLookup(ProblemException problem) => !call.IsAction
+            ? !Handshake.IsDenial(problem) && problem.Status < 500
             : (problem.Status == 422 && problem.Code != "too_large") || problem.Code == "insufficient_rights" ||
-                problem.Code == "wrong_season" || problem.Code == "erased" || problem.Code == "home_unreachable";
+                problem.Code == "wrong_season" || problem.Code == "erased";
     }
 }

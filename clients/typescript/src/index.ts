@@ -72,6 +72,8 @@ export interface WriteOptions extends CallOptions {
      * of a server's write stay in the region that applies it, if it succeeds.
      */
     home?: "borrow" | "claim";
+    /** "retry" marks the resend of a write that another client may have sent with this key. */
+    prefer?: Required<ReturnOptions>["prefer"];
 }
 
 export interface StateWriteOptions extends WriteOptions {
@@ -103,8 +105,8 @@ export interface ActionReply<Result = unknown> {
 export interface ReturnOptions {
     /** JSON Pointers. The returned `state` contains only these fields. */
     fields?: string[];
-    /** The write returns null instead of the state. */
-    prefer?: "return=minimal";
+    /** With "return=minimal", the write returns null instead of the state. */
+    prefer?: "return=minimal" | "retry" | "return=minimal, retry";
 }
 
 /** A state and its `etag`, which a write takes as `baseVersion` or `ifMatch`. */

@@ -10,7 +10,7 @@ import { type Call, DISCOVERY, type Fence, type Transport } from "./transport.js
 const UNCERTAIN_KEYS_MAX = 10_000;
 const ASKS_AFTER_MS = 1000; // most uncertain writes are settled earlier, without a request to another region
 /** Like most 422 responses, these codes show that the region did not find the key and ran the action. */
-const AFTER_RUN = new Set(["insufficient_rights", "wrong_season", "erased", "home_unreachable"]);
+const AFTER_RUN = new Set(["insufficient_rights", "wrong_season", "erased"]);
 /** After a split, these codes can reject the retry of a write that was applied before it. */
 const PLACEMENT = new Set(["wrong_shard", "cross_shard", "shard_required"]);
 
@@ -139,7 +139,8 @@ export class Retries {
                 target = await transport.findDecider(region, fence.name, answeredAt, call, token, end);
                 answeredAt = Date.now();
             }
-            const outcome: Outcome = target !== undefined ? await transport.attempt(target, call, token, end, fence)
+            const sent = unsure.size > 0 && key !== undefined ? markRetry(call) : call;
+            const outcome: Outcome = target !== undefined ? await transport.attempt(target, sent, token, end, fence)
                 : { error: new Error(`${region.url} has no heir yet`), unsure: false, pauseMs: 0 };
             transport.reviewLoad(target ?? region, outcome, token);
             if (!("error" in outcome)) {
@@ -202,9 +203,15 @@ function keyOf(call: Call): string | undefined {
     return call.reads ? undefined : call.headers["Idempotency-Key"];
 }
 
+/** The node records the rejection of such an attempt, so that a delayed earlier one cannot succeed. */
+function markRetry(call: Call): Call {
+    const own = call.headers["Prefer"];
+    return { ...call, headers: { ...call.headers, Prefer: own ? `${own}, retry` : "retry" } };
+}
+
 function followsKeyLookup(call: Call, { status, code }: Problem): boolean {
     return call.isAction ? (status === 422 && code !== "too_large") || AFTER_RUN.has(code)
-        : status !== 401 && status !== 403;
+        : status !== 401 && status !== 403 && status < 500;
 }
 
 /** Empties `unsure` if this rejection proves that no earlier attempt was applied. */

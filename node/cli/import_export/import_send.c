@@ -99,18 +99,20 @@ static void copy(const struct gs_import_batch *batch, uint32_t event, struct gs_
     to->lines[to->count++] = batch->lines[event];
 }
 
-/* Under the lock. `taken` rows are written: now, or if the key was known, by an earlier run. */
-static void count_taken(struct gs_import_sender *sender, struct gs_http_client *client, uint32_t taken) {
-    const char *newly = gs_http_client_header(client, "Newly-Written");
-    uint64_t written = gs_http_client_header(client, "Idempotency-Replayed") == NULL ? taken : 0;
+/* Under the lock. `taken` rows are written: by this run, or by an earlier one if no attempt of this run explains the
+ * replay. */
+static void count_taken(struct gs_import_sender *sender, const struct gs_sender_connection *connection,
+                        uint32_t taken) {
+    const char *newly = gs_http_client_header(connection->client, "Newly-Written");
+    uint64_t written = gs_http_client_header(connection->client, "Idempotency-Replayed") == NULL ? taken : 0;
     written = newly != NULL ? strtoull(newly, NULL, 10) : written;
-    written = written < taken ? written : taken;
+    written = written < taken && !connection->follows_unknown ? written : taken;
     sender->results.written += written;
     sender->results.known += taken - written;
 }
 
-static void account(struct gs_import_sender *sender, struct gs_http_client *client, const struct gs_import_batch *batch,
-                    const struct gs_http_answer *answer) {
+static void account(struct gs_import_sender *sender, const struct gs_sender_connection *connection,
+                    const struct gs_import_batch *batch, const struct gs_http_answer *answer) {
     struct gs_refusals each;
     uint32_t rejected = 0;
     open_refusals(&each, batch, answer);
@@ -121,7 +123,7 @@ static void account(struct gs_import_sender *sender, struct gs_http_client *clie
         sender->rejected(sender->context, batch->lines[each.event], why);
     }
     sender->results.rejected += rejected;
-    count_taken(sender, client, batch->count - batch->skipped - rejected);
+    count_taken(sender, connection, batch->count - batch->skipped - rejected);
     pthread_mutex_unlock(&sender->lock);
     gs_refusals_close(&each);
 }
@@ -156,7 +158,7 @@ static int try_anew(struct gs_import_sender *sender, struct gs_sender_connection
     gs_refusals_close(&each);
     gs_buffer_text(&anew->body, GS_IMPORT_BATCH_END);
     pthread_mutex_lock(&sender->lock);
-    count_taken(sender, connection->client, batch->count - batch->skipped - anew->count);
+    count_taken(sender, connection, batch->count - batch->skipped - anew->count);
     pthread_mutex_unlock(&sender->lock);
     int error = anew->body.failed != 0 ? gs_problem_set(&connection->problem, GS_ENOMEM, "", "out of memory")
                                        : send_batch(sender, connection, anew, refusals + 1, NULL);
@@ -233,7 +235,7 @@ static int send_batch(struct gs_import_sender *sender, struct gs_sender_connecti
     if (known && answer->status == 207 && refusals < REFUSALS_MAX && are_final(batch, answer)) {
         return try_anew(sender, connection, batch, refusals);
     }
-    account(sender, connection->client, batch, answer);
+    account(sender, connection, batch, answer);
     return 0;
 }
 

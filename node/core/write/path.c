@@ -281,6 +281,15 @@ GATE(loaded) {
     return gs_write_open_results(core, command) != 0 ? gs_gate_reject(command, GS_ENOMEM) : GS_GATE_PASS;
 }
 
+GATE(given_rejection) {
+    const int error = command->request.write.rejection;
+    if (error == 0) {
+        return GS_GATE_PASS;
+    }
+    command->result.write.items->error = error;
+    return GS_GATE_DONE;
+}
+
 GATE(rollback_lock) {
     return gs_turns_await(core, command);
 }
@@ -455,12 +464,12 @@ static const struct {
     [ADMIT] = {1U << START,
                {new_keys, limits, fence, in_service, started, clocks, deadline, capacity, fork_import, draws, targets}},
     [CALL] = {1U << ADMIT | 1U << APPLY, {run_action, draws}},
-    [PREPARE] = {1U << ADMIT | 1U << CALL, {loaded, rollback_lock}},
+    [PREPARE] = {1U << ADMIT | 1U << CALL, {loaded, given_rejection, rollback_lock}},
     [REHEARSE] = {1U << PREPARE, {events, homes, expiry, rehearse}},
     [APPLY] = {1U << PREPARE | 1U << REHEARSE | 1U << APPLY,
                {time_slice, access_rules, dry_repeat, events, one_volatile, homes, expiry, current_run, lost_write,
                 rules_and_rights}},
-    [FINISH] = {1U << REHEARSE | 1U << APPLY, {finish}},
+    [FINISH] = {1U << PREPARE | 1U << REHEARSE | 1U << APPLY, {finish}},
     [REPLAY] = {1U << ADMIT, {recorded_targets, loaded, replay}},
 };
 
@@ -549,8 +558,8 @@ static int run_attempt(struct gs_core *core, struct gs_command *command, struct 
     } else if (outcome == TO_REPLAY) {
         outcome = run_phase(core, command, &attempt, REPLAY);
     }
-    if (command->progress.write.is_inherited && attempt.phase != REPLAY && command->request.write.repeat == NULL &&
-        (outcome == GS_GATE_PASS || outcome == GS_GATE_DONE)) {
+    if ((command->progress.write.is_inherited || command->request.write.follows_unknown) && attempt.phase != REPLAY &&
+        command->request.write.repeat == NULL && (outcome == GS_GATE_PASS || outcome == GS_GATE_DONE)) {
         outcome = gs_gate_unless(gs_write_record_rejection(core, command), outcome);
     }
     return conclude(core, command, &attempt, outcome);

@@ -19,8 +19,8 @@ int gs_write_validate_batch(struct gs_core *core, struct gs_command *command);
 int gs_write_carry_out(struct gs_core *core, struct gs_command *command, uint32_t index, uint64_t *group);
 /* Records the rejections of a partly applied batch, and releases unused homes. Returns 0 or a fatal error. */
 int gs_write_close_results(struct gs_core *core, struct gs_command *command);
-/* Records the key of a finished command that was rejected, so that no earlier attempt is merged later. If that is not
- * possible, as for a batch, the command fails with GS_ENOTFOUND instead. Returns 0 or a fatal error. */
+/* Records the final rejections of a finished command under their keys, so that no earlier attempt is applied or merged
+ * later. If the commit has no room for that, the command fails with GS_EUNCERTAIN. Returns 0 or a fatal error. */
 int gs_write_record_rejection(struct gs_core *core, struct gs_command *command);
 /* Writes nothing. Each write with a recorded key gets its earlier result, and any other fails with `error`. */
 void gs_write_replay(struct gs_core *core, struct gs_command *command, int error);

@@ -10,6 +10,7 @@
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
 #include "node/core/rules/access.h"
+#include "node/core/rules/rules.h"
 #include "node/core/show/report.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/foreign.h"
@@ -21,9 +22,13 @@
 #include "node/core/write/personal.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/results.h"
+#include "node/model/commands/call.h"
 #include "node/model/render/document.h"
 
 #include <string.h>
+
+/* How GS_EBOUND with `is_unreachable` is recorded. This error itself never is. */
+enum { REJECTED_AS_UNREACHABLE = GS_EHOME };
 
 static int fail_write(struct gs_write_result *result, int error) {
     result->error = error;
@@ -137,10 +142,15 @@ static uint32_t number_op(const struct gs_write *write, const struct gs_op *op) 
     return UINT32_MAX;
 }
 
-/* A request that was refused before, though what came with it was not. */
-static int refuse_again(const struct gs_core *core, const struct gs_write *write, int error,
+/* Repeats a recorded rejection. */
+static int refuse_again(struct gs_core *core, const struct gs_command *command, const struct gs_write *write, int error,
                         struct gs_write_result *result) {
-    if (error == GS_EVERSIONCONFLICT || error == GS_EPRECONDITION) {
+    result->is_unreachable = error == REJECTED_AS_UNREACHABLE;
+    error = result->is_unreachable ? GS_EBOUND : error;
+    result->may_read =
+        command->player.length > 0 && write->change_count == 1 &&
+        gs_access_may_read(core, command->player, write->changes->aggregate_type, write->changes->aggregate_id);
+    if (write->change_count > 0 && (error == GS_EVERSIONCONFLICT || error == GS_EPRECONDITION)) {
         const struct gs_cell *cell =
             gs_cell_find(core, write->changes[0].aggregate_type, write->changes[0].aggregate_id);
         result->has_current_version = true;
@@ -185,15 +195,17 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
     }
     result->replayed = true;
     gs_home_show_replayed(core, write, &known->origin, result);
+    if ((no_event || write->change_count == 0) && known->seq > gs_vector_seq(&core->log.stored, &known->origin)) {
+        /* The event has no aggregates whose commits the retry could wait for. */
+        *group = gs_group_is_empty(core) ? core->log.open.number - 1 : core->log.open.number;
+    }
     if (no_event) {
+        result->first_origin = known->origin;
+        result->first_seq = answer != 0 ? known->seq : 0;
         result->guard = find_op(write, guard);
         result->already_applied = answer == 0 && write->change_count == 1 && write->changes[0].once.length > 0;
-        return answer != 0 ? refuse_again(core, write, answer, result)
+        return answer != 0 ? refuse_again(core, command, write, answer, result)
                            : leave_unchanged(core, command, write, result, group);
-    }
-    if (write->change_count == 0 && known->seq > gs_vector_seq(&core->log.stored, &known->origin)) {
-        /* The retry of a call has no aggregates whose commits it could wait for. */
-        *group = gs_group_is_empty(core) ? core->log.open.number - 1 : core->log.open.number;
     }
     result->origin = result->first_origin = known->origin;
     result->seq = result->first_seq = known->seq;
@@ -269,16 +281,30 @@ static int accept_write(struct gs_core *core, struct gs_command *command, const 
 }
 
 /* Remembers how a request was answered that has no event: `error`, or 0 if there was nothing to do. 0 or a failure of
- * the core. Where the group has no room left for it the request is not remembered. */
+ * the core. Where the group has no room left for it the request is not remembered. `reason` is that of a rejected call,
+ * which a retry cannot find in its request. */
 static int remember_answer(struct gs_core *core, const struct gs_write *write, int error, const struct gs_op *guard,
-                           uint64_t *group) {
+                           struct gs_slice reason, uint64_t *group) {
     char name[GS_ID_BYTES_MAX];
+    struct gs_buffer detached = {0};
+    if (reason.length > 0) {
+        gs_write_map(&detached, 1);
+        gs_write_str(&detached, "data", 4);
+        gs_write_map(&detached, 1);
+        gs_write_str(&detached, "reason", 6);
+        gs_write_str(&detached, reason.bytes, reason.length);
+    }
+    /* The arguments of a call can be personal data, although it has no changes. */
+    const bool needs_salt =
+        write->change_count == 0 && write->idempotency.has_salt && gs_rules_have_personal_types(core);
     uint32_t number = guard != NULL ? number_op(write, guard) : UINT32_MAX;
     const struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_REQUEST_TYPE, strlen(GS_REQUEST_TYPE)),
                                            .aggregate_id = gs_idempotency_name_answer(error, number, name)};
     const struct gs_write record = {.event_type = gs_slice_make("gs.answered", 11),
                                     .actor = write->actor,
-                                    .idempotency = gs_personal_idempotency(core, write),
+                                    .idempotency = needs_salt ? gs_personal_add_salt(&write->idempotency)
+                                                              : gs_personal_idempotency(core, write),
+                                    .detached = gs_slice_make(detached.bytes, detached.length),
                                     .internal = true,
                                     .change_count = 1,
                                     .changes = &change};
@@ -295,13 +321,15 @@ static int remember_answer(struct gs_core *core, const struct gs_write *write, i
             failed != 0 ? failed : gs_idempotency_add(core, &prepared.event, &core->origins.self->origin, &version);
     }
     gs_arena_close(&arena);
+    gs_buffer_close(&detached);
     return failed == GS_EBUSY ? 0 : failed;
 }
 
 /* Is this the request's own fault? What the node could not do at the moment may be asked for again. */
 static bool is_final(int error) {
-    static const int passing[] = {GS_ENOMEM,    GS_EOVERLOADED, GS_ESTORE,   GS_EIO,          GS_EBUSY, GS_EUNCERTAIN,
-                                  GS_ESHUTDOWN, GS_ECLOCK,      GS_ERETIRED, GS_EIDEMPOTENCY, GS_EHOME, GS_EDRAINING};
+    static const int passing[] = {GS_ENOMEM,     GS_EOVERLOADED, GS_ESTORE,   GS_EIO,      GS_EBUSY,
+                                  GS_EUNCERTAIN, GS_ESHUTDOWN,   GS_ECLOCK,   GS_ERETIRED, GS_EIDEMPOTENCY,
+                                  GS_EHOME,      GS_EDRAINING,   GS_EINDEXING};
     for (size_t i = 0; i < sizeof passing / sizeof passing[0]; i++) {
         if (error == passing[i]) {
             return false;
@@ -322,27 +350,50 @@ static int remember_refusals(struct gs_core *core, const struct gs_command *comm
         const struct gs_write_result *result = &command->result.write.items[i];
         if (command->request.write.writes[i].idempotency.present && !result->replayed && is_final(result->error) &&
             !result->is_unreachable) {
-            error = remember_answer(core, &command->request.write.writes[i], result->error, result->guard, group);
+            error = remember_answer(core, &command->request.write.writes[i], result->error, result->guard,
+                                    (struct gs_slice){0}, group);
         }
     }
     return error;
 }
 
+/* A version conflict stays open, because the service resolves some by another attempt. No client takes a denial or a
+ * pending failover as final. An heir records more, because a merge tests no conditions. */
+static bool settles(const struct gs_command *command, const struct gs_write_result *result) {
+    const struct gs_write_request *request = &command->request.write;
+    if (!is_final(result->error) || (request->call != NULL && request->call->crosses_shards)) {
+        return false;
+    }
+    if (result->is_unreachable) {
+        return request->follows_unknown && !result->awaits_failover;
+    }
+    return command->progress.write.is_inherited ||
+           (result->error != GS_EVERSIONCONFLICT && result->error != GS_EACCESS);
+}
+
 int gs_write_record_rejection(struct gs_core *core, struct gs_command *command) {
     const struct gs_write_request *request = &command->request.write;
-    const struct gs_write_result *results = command->result.write.items;
-    uint32_t failed = 0;
-    for (uint32_t i = 0; i < request->count; i++) {
-        failed += results[i].error != 0 ? 1 : 0;
+    bool rejects_all = false;
+    int error = 0;
+    for (uint32_t i = 0; request->atomic && i < request->count; i++) {
+        rejects_all = rejects_all || settles(command, &command->result.write.items[i]);
     }
-    if (failed < (request->atomic ? 1 : request->count) || gs_idempotency_known(core, command, 0) != NULL ||
-        (request->count == 1 && (!is_final(results->error) || results->is_unreachable))) {
-        return 0;
+    for (uint32_t i = 0; i < request->count && error == 0 && command->error == 0; i++) {
+        struct gs_write_result *result = &command->result.write.items[i];
+        if (!request->writes[i].idempotency.present || !(rejects_all || settles(command, result)) ||
+            gs_idempotency_known(core, command, i) != NULL) {
+            continue;
+        }
+        const int code = result->error == 0       ? GS_REJECTED_WITH_BATCH
+                         : result->is_unreachable ? REJECTED_AS_UNREACHABLE
+                                                  : result->error;
+        const struct gs_slice reason = request->call == NULL   ? (struct gs_slice){0}
+                                       : result->guard != NULL ? gs_op_reason(result->guard)
+                                                               : request->call->reason;
+        error = remember_answer(core, &request->writes[i], code, result->guard, reason, &command->progress.write.group);
+        result->records_rejection = gs_idempotency_known(core, command, i) != NULL;
+        command->error = result->records_rejection ? 0 : GS_EUNCERTAIN;
     }
-    const int error = request->count == 1 ? remember_answer(core, request->writes, results->error, results->guard,
-                                                            &command->progress.write.group)
-                                          : 0;
-    command->error = gs_idempotency_known(core, command, 0) == NULL ? GS_ENOTFOUND : 0;
     return error;
 }
 
@@ -416,7 +467,7 @@ int gs_write_carry_out(struct gs_core *core, struct gs_command *command, uint32_
         error = result->already_applied ? 0 : note_claim(core, command, write);
         error = error != 0 ? error : leave_unchanged(core, command, write, result, group);
         const bool records_key = write->idempotency.present && command->request.write.call == NULL;
-        fatal = error == 0 && records_key ? remember_answer(core, write, 0, NULL, group) : 0;
+        fatal = error == 0 && records_key ? remember_answer(core, write, 0, NULL, (struct gs_slice){0}, group) : 0;
     } else if (error == 0) {
         gs_write_set_flags(core, &command->request.write, write, &prepared.event);
         error = gs_group_add_event(core, &prepared.event);

@@ -132,6 +132,9 @@ struct gs_write_before {
     bool etag_held; /* the change has an If-Match that matched this version */
 };
 
+/* The recorded error of each write of a rejected atomic batch, except the write that caused the rejection. */
+enum { GS_REJECTED_WITH_BATCH = GS_EIDEMPOTENCY };
+
 /* The result of one write. If `error` is 0, the write was accepted and stored. */
 struct gs_write_result {
     int error;
@@ -153,6 +156,7 @@ struct gs_write_result {
     uint32_t added_bytes;    /* an estimate of the memory that a player's write adds to the state */
     bool replayed;           /* the idempotency key was already used, so the result describes the original write */
     bool may_read;           /* the command's player may read the state before the write */
+    bool records_rejection;  /* this command has written an event that records `error` under the idempotency key */
     /* the error is GS_ETOOBIG because the aggregate has reached the size limit for players' writes */
     bool exceeds_budget;
     bool is_volatile; /* the write is volatile, so nothing is stored and `seq` is 0 */
@@ -169,7 +173,7 @@ struct gs_write_result {
     uint64_t seq;
     gs_hlc clock;
     /* If `replayed`, the event's id. It differs from `origin` and `seq` for a merged copy (node/model/merged_runs.h).
-     */
+     * With an `error`, it is the event that records the rejection. */
     gs_origin first_origin;
     uint64_t first_seq;
     struct gs_change_result *changes; /* one result for each change, in the command's arena */
@@ -211,6 +215,9 @@ struct gs_write_request {
     bool only_replays;
     /* With `only_replays`: if some keys of a batch are known, only the other writes fail with GS_ENOTFOUND. */
     bool replays_part;
+    /* The request has `Prefer: retry`: an earlier attempt may still arrive, so a final rejection is recorded. */
+    bool follows_unknown;
+    int rejection;                /* if not 0, the only write fails with this error, unless its key is known */
     bool names_this_region;       /* the request's Idempotency-Region is this region */
     struct gs_slice other_region; /* or else that name; `bytes` is NULL if there is none */
     bool borrows;                 /* homes that come from other regions return there (node/core/home/loans.h) */

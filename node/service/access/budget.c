@@ -8,6 +8,7 @@ enum {
     WAITING_WRITES_GUARANTEED = 2, /* further writes of a player wait only while half of the places are free */
     STORED_BYTES_PER_US = 10, /* signing, storing, indexing and checkpoints are batched, so their time is estimated */
     OP_BYTES = 32,            /* an estimate of an operation without its value */
+    RECORD_BYTES = 256,       /* an estimate of the event that records a rejection */
     FREE_GROWTH = 256         /* bytes of each write, so that a chat line or a position is never counted */
 };
 
@@ -100,7 +101,10 @@ static int settle_write(struct gs_request *request, struct gs_response *response
     struct gs_account *account = request->budget.account;
     (void)response, (void)fault;
     (void)gs_account_count_writes(account, -1);
-    if (!may_have_written(command)) {
+    if (command->error == 0 && command->result.write.items[0].records_rejection) {
+        gs_account_charge_write(account, RECORD_BYTES);
+        gs_account_charge_time(account, RECORD_BYTES / STORED_BYTES_PER_US);
+    } else if (!may_have_written(command)) {
         gs_account_refund_write(account, request->body.length);
     } else if (command->result.write.items != NULL && !command->result.write.items[0].is_volatile) {
         charge_stored(account, request->body.length, command);

@@ -15,6 +15,10 @@ bool gs_retry_is_possible(const struct gs_request *request) {
            !has_flag(request, "dryRun");
 }
 
+bool gs_retry_is_marked(const struct gs_request *request) {
+    return gs_retry_is_possible(request) && gs_request_preference(request, "retry").bytes != NULL;
+}
+
 struct gs_slice gs_retry_region(const struct gs_request *request) {
     const char *region = gs_request_find_header(request, "Idempotency-Region");
     return region != NULL ? gs_slice_trim(gs_text_slice(region)) : (struct gs_slice){0};
@@ -26,6 +30,7 @@ bool gs_retry_is_required(const struct gs_request *request) {
 
 void gs_retry_restrict(const struct gs_request *request, struct gs_write_request *write) {
     const struct gs_slice region = gs_retry_region(request);
+    write->follows_unknown = gs_retry_is_marked(request);
     if (region.bytes != NULL && gs_retry_is_possible(request)) {
         write->names_this_region = gs_slice_is(region, request->service->region);
         write->other_region = write->names_this_region ? (struct gs_slice){0} : region;

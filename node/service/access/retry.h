@@ -10,11 +10,13 @@
 
 /* Returns true for a write that has an Idempotency-Key and is not a dry run. The request's route must be known. */
 bool gs_retry_is_possible(const struct gs_request *request);
+/* Returns true if such a write has `Prefer: retry`, which says that an earlier attempt has an unknown outcome. */
+bool gs_retry_is_marked(const struct gs_request *request);
 
 /* Returns true if the request must not write, because the node is catching up, the request has `replayOnly=true`, or
  * its causal token covers lost events. */
 bool gs_retry_is_required(const struct gs_request *request);
-/* Passes that condition and the Idempotency-Region to the core. The write borrows from the request. */
+/* Passes both conditions and the Idempotency-Region to the core. The write borrows from the request. */
 void gs_retry_restrict(const struct gs_request *request, struct gs_write_request *write);
 /* Returns the header Idempotency-Region. Its `bytes` are NULL if there is none. */
 struct gs_slice gs_retry_region(const struct gs_request *request);

@@ -85,6 +85,23 @@ static struct gs_slice copy_text(struct gs_request *request, struct gs_slice tex
     return gs_slice_make(copy, copy != NULL ? text.length : 0);
 }
 
+/* Disk step: repeats a recorded rejection. It has no reason if retention has removed the record's event. */
+static int read_earlier_reason(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_write_result *result = ((const struct gs_command *)request->state)->result.write.items;
+    struct gs_look look = {0};
+    struct gs_event_cursor cursor = {.past = &look.past, .problem = &fault->problem};
+    int error = gs_look_open(request, &look, fault);
+    (void)response;
+    error = error != 0 ? error : gs_event_cursor_find(&cursor, &result->first_origin, result->first_seq);
+    if (error == 0) {
+        fault->reason = copy_text(request, gs_map_text(gs_map_get(cursor.event->detached, "data"), "reason"));
+    }
+    gs_event_cursor_close(&cursor);
+    gs_look_close(&look);
+    return error == 0 || error == GS_ENOTFOUND ? gs_write_result_fault(request, result, fault)
+                                               : gs_fault_set(fault, error);
+}
+
 static int report_failure(struct gs_request *request, const struct gs_command *command, struct gs_fault *fault) {
     const struct gs_action_call *call = command->request.write.call;
     const struct gs_write_result *result = &command->result.write.items[0];
@@ -113,7 +130,8 @@ static int respond(struct gs_request *request, struct gs_response *response, str
     const struct gs_write_result *result = &command->result.write.items[0];
     struct gs_buffer *out = &response->body;
     if (result->error != 0) {
-        return report_failure(request, command, fault);
+        return result->replayed && result->error == GS_EGUARD ? gs_await_look(request, read_earlier_reason)
+                                                              : report_failure(request, command, fault);
     }
     response->status = 200;
     if (result->replayed) {

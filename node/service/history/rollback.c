@@ -33,6 +33,9 @@
 
 enum { BODY_DEPTH_MAX = 4, REASON_BYTES_MAX = 1000, ATTEMPTS_MAX = 5, SET_ATTEMPTS_MAX = 20 };
 
+/* The core records only its own errors. It never returns this one for a rollback. */
+enum { RECORDED_ROLLED_BACK = GS_EPRECONDITION };
+
 struct rollback {
     struct gs_request *request;
     struct gs_slice type;
@@ -413,7 +416,8 @@ static int check_written(struct gs_request *request, struct gs_response *respons
     const struct rollback *rollback = request->state;
     const struct gs_write_result *result = &rollback->command->result.write.items[0];
     (void)response;
-    int error = gs_write_result_fault(request, result, fault);
+    int error = result->error == RECORDED_ROLLED_BACK ? gs_fault_set(fault, GS_EROLLEDBACK)
+                                                      : gs_write_result_fault(request, result, fault);
     if (error == 0 && result->unchanged) {
         error = gs_rollback_reject_unchanged(&rollback->plan, &fault->problem);
     }
@@ -531,7 +535,7 @@ static int await_replay(struct rollback *rollback, gs_step_fn next, struct gs_fa
     if (error != 0) {
         return error;
     }
-    rollback->command->request.write.only_replays = true;
+    rollback->command->request.write.only_replays = rollback->command->request.write.rejection == 0;
     gs_step_catch(rollback->request, next);
     return gs_await_write(rollback->request, rollback->command, check_written);
 }
@@ -543,7 +547,7 @@ static bool is_key_unknown(const struct rollback *rollback, const struct gs_faul
 static int restore_rejection(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct rollback *rollback = request->state;
     (void)response;
-    if (is_key_unknown(rollback, fault)) {
+    if (is_key_unknown(rollback, fault) || fault->problem.code == rollback->rejection.problem.code) {
         *fault = rollback->rejection;
     }
     return fault->problem.code;
@@ -580,8 +584,12 @@ static int end_attempt(struct gs_request *request, struct gs_response *response,
     if (error == GS_EVERSIONCONFLICT) {
         return begin_attempt(rollback, fault);
     }
-    return (error == GS_EROLLEDBACK || error == GS_ESEASON) && !rollback->dry ? reject_unless_replayed(rollback, fault)
-                                                                              : error;
+    const int code = error == GS_EROLLEDBACK ? RECORDED_ROLLED_BACK : error;
+    const bool is_recorded = code < 0 && gs_fault_info(code).status < 500 && gs_retry_is_marked(request);
+    rollback->command->request.write.rejection = is_recorded ? code : 0;
+    return (is_recorded || error == GS_EROLLEDBACK || error == GS_ESEASON) && !rollback->dry
+               ? reject_unless_replayed(rollback, fault)
+               : error;
 }
 
 /* If the home does not respond, a dry run continues with the local replica. */

@@ -147,7 +147,9 @@ parameters:
       Preferences (RFC 7240), separated by commas. With `deadline=MS`, the client waits this many milliseconds from the
       request's arrival, and the node rejects the request with `overloaded` if it expects to take longer. With `room`,
       an empty `POST /state/read` is rejected in that way if new writes are rejected or would wait long. With
-      `return=minimal`, the response to a write of a state omits the state. Unknown or invalid preferences are ignored.
+      `return=minimal`, the response to a write of a state omits the state. With `retry`, which marks an attempt after
+      one with an unknown outcome, the node records a final rejection under the `Idempotency-Key`. Unknown or invalid
+      preferences are ignored.
     schema: {type: string}
   RequestId:
     name: X-Request-Id

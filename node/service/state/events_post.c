@@ -141,8 +141,19 @@ static void point_at_item(const struct gs_event_item *item, struct gs_fault *fau
     }
 }
 
+/* Returns the number of leading items of an atomic batch whose recorded rejection only refers to another item. */
+static uint32_t count_bystanders(const struct posting *posting) {
+    const struct gs_write_result *results = posting->command->result.write.items;
+    for (uint32_t i = 0; posting->command->request.write.atomic && i < posting->count; i++) {
+        if (!results[i].replayed || results[i].error != GS_REJECTED_WITH_BATCH) {
+            return results[i].error != 0 ? i : 0;
+        }
+    }
+    return 0;
+}
+
 static int collect_faults(struct posting *posting, struct gs_fault *fault) {
-    for (uint32_t i = 0; i < posting->count; i++) {
+    for (uint32_t i = count_bystanders(posting); i < posting->count; i++) {
         struct gs_event_item *item = &posting->items[i];
         struct gs_fault item_fault = {0};
         int error = item->fault != NULL
@@ -189,7 +200,6 @@ static void write_item(const struct posting *posting, const struct gs_event_item
     }
     const struct gs_write_result *result = &posting->command->result.write.items[item->write];
     gs_event_item_write(posting->request, item, &posting->writes[item->write], result, out);
-    tally->replayed += result->replayed;
     tally->written += !result->replayed && !result->already_applied;
     tally->named += posting->writes[item->write].changes[0].once.length > 0;
     tally->already_applied += result->already_applied;
@@ -206,6 +216,9 @@ static int write_answer(struct gs_request *request, struct gs_response *response
     }
     for (uint32_t i = 0; i < posting->count; i++) {
         write_item(posting, &posting->items[i], out, &tally);
+    }
+    for (uint32_t i = 0; i < posting->command->request.write.count; i++) { /* a rejection can be replayed too */
+        tally.replayed += posting->command->result.write.items[i].replayed;
     }
     if (posting->batch) {
         gs_json_end_array(out);

@@ -69,6 +69,11 @@ class ActionCalls:
         self.assert_ran_once()
         self.assertEqual(rule.actions, [])
 
+    def test_unreachable_home_settles_no_call(self):
+        driver = self.connect()
+        self.faults.once(is_action, lose_request, reply(problem(503, "home_unreachable")))
+        self.assert_outcome(self.add(driver), "uncertain")
+
     def test_responses_of_a_proxy(self):
         driver = self.connect()
         self.partition()

@@ -36,6 +36,12 @@ class FailoverAfterUncertainAttempt(NoDefect):
         return request.proxy.node
 
 
+class UnmarkedRetry(NoDefect):
+    def edit_request(self, request):
+        request.headers.pop("prefer", None)
+        return request.proxy.node
+
+
 class NoCausalToken(NoDefect):
     def edit_request(self, request):
         request.headers.pop("causal-token", None)

@@ -173,6 +173,31 @@ class Calls(Deadlines, LostTokens):
     def test_lost_response(self):
         self.survive(lose_request, lose_response, truncate_response)
 
+    def test_rejection_of_a_retry_is_final(self):
+        driver, ada = self.connect(proxies=[self.near]), f"/state/{self.type}/ada"
+        self.near.node.call("PUT", ada, {"n": "text"})
+        limit = reply(problem(429, "rate_limited"))
+        self.faults.once(is_write, limit, lose_request, limit)
+        self.assert_outcome(self.increment(driver), "rejected", code="type_mismatch")
+        attempts = self.sent(is_write)
+        self.near.node.call("DELETE", ada)
+        delayed = self.near.node.call("PATCH", ada, attempts[1].body, {"Idempotency-Key": attempts[1].key})
+        self.assertEqual(delayed.json.get("code"), "type_mismatch", "a rejection must stay true")
+        self.increment(driver).ok()
+        marked = [each for each in self.requests if "retry" in each.headers.get("prefer", "").split(", ")]
+        self.assertEqual(marked, attempts[2:])
+
+    def test_retry_in_another_region_is_marked(self):
+        driver = self.connect()
+        self.faults.once(is_write, lose_request)
+        self.increment(driver, once="gift").ok()
+        self.assertRegex(self.sent(is_write)[-1].headers["prefer"], r"^retry, deadline=\d+$")
+
+    def test_unreachable_home_settles_no_write(self):
+        driver = self.connect()
+        self.faults.once(is_write, lose_request, reply(problem(503, "home_unreachable")))
+        self.assert_outcome(self.increment(driver), "uncertain")
+
     def test_withheld_response(self):
         self.survive(withhold_response)
 
@@ -752,6 +777,9 @@ class Defects(unittest.TestCase):
     def test_failover_after_uncertain_attempt(self):
         self.assert_detected(defects.FailoverAfterUncertainAttempt, HttpCalls("test_lost_response"),
                              "count exactly once")
+
+    def test_unmarked_retry(self):
+        self.assert_detected(defects.UnmarkedRetry, HttpCalls("test_rejection_of_a_retry_is_final"), "must stay true")
 
     def test_no_causal_token(self):
         self.assert_detected(defects.NoCausalToken, HttpCalls("test_read_your_writes_after_failover"), "its own write")

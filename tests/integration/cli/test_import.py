@@ -3,6 +3,7 @@
 Every spelling of one table must become the same state. What may mean two things is refused, with a question that names
 the flag which answers it."""
 import csv
+import http.server
 import io
 import json
 import os
@@ -10,6 +11,7 @@ import random
 import re
 import subprocess
 import sys
+import threading
 import unittest
 
 from support.cluster import Cluster, clean_environment, wait_for
@@ -293,6 +295,38 @@ class Import(unittest.TestCase):
 
     def states(self, type):
         return {name.partition("/")[2]: found[2] for name, found in self.node.states(type).items()}
+
+    def test_a_lost_response_counts_for_this_run(self):
+        node, marks = self.node, []
+
+        class Relay(http.server.BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.1"
+
+            def relay(self):
+                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                headers = {name: self.headers[name] for name in ("Idempotency-Key", "Prefer") if name in self.headers}
+                answer = node.call(self.command, self.path, json.loads(body) if body else None, headers)
+                if "Idempotency-Key" in headers:
+                    marks.append(headers.get("Prefer"))
+                    if len(marks) == 1:
+                        self.close_connection = True
+                        return
+                self.send_response_only(answer.status)
+                for name, value in answer.headers.items():
+                    self.send_header(name, value)
+                self.end_headers()
+                self.wfile.write(answer.body)
+            do_GET = do_POST = relay
+
+        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Relay))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        command = [PROGRAM, "import", "-", "--type", self.new_type(SCHEMA), "--token-file", self.cluster.token_file,
+                   "--url", f"http://127.0.0.1:{server.server_port}"]
+        said = [subprocess.run(command, env=clean_environment(), input="id,gold\nada,1\nbob,2\n", text=True, check=True,
+                               capture_output=True, timeout=300).stdout for _ in range(2)]
+        self.assertEqual(marks, [None, "retry", None])
+        self.assertEqual(["by an earlier run" in each for each in said], [False, True], said)
 
     def test_spellings(self):
         self.assertGreater(len(SPELLINGS), 50)

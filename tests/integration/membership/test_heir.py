@@ -56,7 +56,7 @@ class Heir(unittest.TestCase):
         self.assertEqual(self.add(self.heir, "rejected").json["code"], "guard_failed")
         events = [event("plain/other", increment("/n")), event("plain/rejected", NOT_STOPPED)]
         batch = {"atomic": True, "events": events}
-        self.assertEqual(self.heir.call("POST", "/events", batch, self.named("batch")).json["code"], "wrong_region")
+        self.assertEqual(self.heir.call("POST", "/events", batch, self.named("batch")).json["code"], "guard_failed")
 
         # The region returns through the third one, so the heir cannot know that it is back.
         wait_for("the rejection", lambda: self.third.state("plain/rejected"))
@@ -76,6 +76,8 @@ class Heir(unittest.TestCase):
             assert_replicated("plain/" + id, {"n": 1}, *self.cluster)
         assert_replicated("plain/rejected", {"stop": True}, *self.cluster)
         self.assertEqual(self.add(self.lost, "rejected").json["code"], "guard_failed")
+        again = self.lost.call("POST", "/events", batch, self.named("batch")).json
+        self.assertEqual((again["code"], again["field"]), ("guard_failed", "/events/1"))
 
     def retry_after_start(self) -> None:
         """Starts the suspended region, which is cut off and has a new incarnation, and sends it two retries."""

@@ -7,7 +7,7 @@ const Reply = preload("reply.gd")
 const Request = preload("request.gd")
 const Outcome = GlobalStateResult.Outcome
 ## Like most problems with status 422, these show that the region did not find the key and ran the action.
-const AFTER_RUN: Array[String] = ["insufficient_rights", "wrong_season", "erased", "home_unreachable"]
+const AFTER_RUN: Array[String] = ["insufficient_rights", "wrong_season", "erased"]
 const PLACEMENT: Array[String] = ["wrong_shard", "cross_shard", "shard_required"]
 const LOST: String = "causal_token_lost"
 
@@ -103,7 +103,7 @@ func _retry() -> GlobalStateResult:
 func _reject(reply: Reply, decides: bool) -> GlobalStateResult:
 	var follows_run: bool = (reply.status == 422 and reply.code != "too_large") or reply.code in AFTER_RUN
 	var follows_lookup: bool = follows_run if _request.is_action else reply.status not in [401, 403]
-	if decides and follows_lookup and reply.code and reply.code not in PLACEMENT:
+	if decides and follows_lookup and reply.status < 500 and reply.code and reply.code not in PLACEMENT:
 		_unsure = []
 	reply.outcome = Outcome.UNCERTAIN if _unsure else Outcome.REJECTED
 	return reply
@@ -159,6 +159,8 @@ func _attempt(region: Region) -> Reply:
 	var headers: Dictionary = {"causal-token": tokens[0]} if tokens else {}
 	if _request.key:
 		headers["idempotency-key"] = _request.key
+	if _request.key and _unsure:
+		headers["prefer"] = "%s, retry" % _request.headers["prefer"] if _request.headers.has("prefer") else "retry"
 	_name = region.name if _name == null else _name
 	if _is_fenced and _name:
 		headers["idempotency-region"] = _name
