@@ -26,7 +26,8 @@ struct task {
 
 static void print_losses(const struct gs_salvage *salvage) {
     gs_print("%" PRIu64 " records are damaged; the first is record %" PRIu64 ".\n", salvage->damaged, salvage->first);
-    gs_print("Truncating the log before that record loses %" PRIu64 " records, unless other regions have them:\n",
+    gs_print("Truncating the log before that record loses at least %" PRIu64
+             " records, unless other regions have them:\n",
              salvage->records);
     for (uint32_t i = 0; i < salvage->loss_count; i++) {
         const struct gs_salvage_loss *loss = &salvage->losses[i];

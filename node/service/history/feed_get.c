@@ -14,6 +14,7 @@
 #include "node/service/live/feed_follow.h"
 #include "node/service/request/event_stream.h"
 #include "node/service/request/query.h"
+#include "node/service/request/text.h"
 
 #include <globalstate/json_document.h>
 
@@ -147,6 +148,9 @@ static int poll_events(struct gs_request *request, struct gs_response *response,
 static int find_beginning(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_feed_follow *follow = request->state;
     int error = gs_feed_follow_begin_read(follow, fault);
+    if (error == 0 && follow->has_undone) {
+        gs_event_stream_add(&response->body, (struct gs_slice){0}, "undone", gs_text_slice("{\"undone\":true}"));
+    }
     if (error == 0 && follow->at_end) {
         gs_buffer_text(&response->body, "id: ");
         gs_feed_follow_write_cursor(follow, &response->body);

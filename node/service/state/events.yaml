@@ -16,7 +16,8 @@
       and has the event's cursor as its `id`. Send `Last-Event-ID` to resume. If the token expires or is revoked, or its
       subject is banned, the stream closes with an `end` event that has the code `unauthorized` or `banned`.
       A stream opened with `since=now` first sends an `id` line without data, so a browser can resume even before the
-      first event.
+      first event. Where a page would have `undone`, the stream begins with an `undone` event whose data is
+      `{"undone":true}`.
     parameters:
       - name: since
         in: query

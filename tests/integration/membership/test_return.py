@@ -17,7 +17,7 @@ from typing import Any, Optional
 from support.builders import Json, assign, change, event, increment, op, transaction
 from support.cluster import Cluster, MixedNode, Node, assert_equal_digests, assert_replicated
 from support.forwarder import Network
-from support.http_client import token
+from support.http_client import Connection, token
 from support.players import player, player_id, put_schema, receive_until, succeed
 from support.postgres import Postgres
 from support.releases import BY_VERSION, PREVIOUS, VERSION, Release
@@ -471,6 +471,13 @@ class Return(ReturnCase):
         pages = [read(self.ap, "/events?type=stats&actor=tester&since=" + cursor) for cursor in (before, after)]
         self.assertEqual([(len(page["events"]), page.get("undone")) for page in pages], [(1, None), (1, True)])
         self.assertNotIn("undone", read(self.ap, "/events?since=" + pages[1]["next"]))
+        for cursor, is_undone in ((before, False), (after, True)):
+            with Connection(self.ap.http_port) as stream:
+                stream.send(f"GET /events?type=stats HTTP/1.1\r\nHost: a\r\nAccept: text/event-stream\r\n"
+                            f"Last-Event-ID: {cursor}\r\nAuthorization: Bearer {token()}\r\n\r\n".encode())
+                with stream.socket.makefile("rb") as lines:
+                    first = next(line for line in lines if line.startswith(b"data: "))
+                self.assertEqual(first == b'data: {"undone":true}\n', is_undone, first)
 
     def test_timers_erasures_and_readers(self) -> None:
         self.start()

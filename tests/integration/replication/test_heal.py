@@ -155,7 +155,7 @@ class Heal(unittest.TestCase):
         shown = self.salvage(node)
         self.assertEqual(shown.returncode, 1, shown)
         self.assertIn(f"the first is record {lost[0]}.", shown.stdout)
-        self.assertIn("loses 3 records", shown.stdout)
+        self.assertIn("loses at least 3 records", shown.stdout)
         self.assertRegex(shown.stdout, f"  {US} \\(origin [0-9a-f]{{6}}…\\): events {lone} to {lone + 2}\n")
         self.assertEqual(self.salvage(node).stdout, shown.stdout)  # nothing was changed
         self.assertEqual(self.salvage(node, "--yes").returncode, 0)
