@@ -13,8 +13,8 @@ struct gs_cached_schema {
     const struct gs_schema *schema;
 };
 
-int gs_past_read_schema(const struct gs_past *past, struct gs_slice type, const struct gs_delta *event,
-                        struct gs_arena *arena, const struct gs_schema **ret_schema, struct gs_problem *problem) {
+int gs_past_read_rules(const struct gs_past *past, struct gs_slice type, const struct gs_delta *event,
+                       struct gs_arena *arena, const struct gs_rules **ret_rules, struct gs_problem *problem) {
     struct gs_past_point point = {.kind = GS_POINT_BEFORE, .clock = UINT64_MAX};
     struct gs_past_oldest oldest = {0};
     struct gs_past_state state = {0};
@@ -31,8 +31,16 @@ int gs_past_read_schema(const struct gs_past *past, struct gs_slice type, const 
     error = error != 0 ? error : gs_past_rebuild(past, schema_type, type, &point, &state, problem);
     error = error != 0 ? error : gs_rules_load(state.aggregate, arena, &rules, &exists);
     gs_past_state_close(&state);
-    *ret_schema = exists ? gs_arena_copy(arena, &rules.schema, sizeof rules.schema) : NULL;
-    return error == 0 && exists && *ret_schema == NULL ? GS_ENOMEM : error;
+    *ret_rules = exists ? gs_arena_copy(arena, &rules, sizeof rules) : NULL;
+    return error;
+}
+
+int gs_past_read_schema(const struct gs_past *past, struct gs_slice type, const struct gs_delta *event,
+                        struct gs_arena *arena, const struct gs_schema **ret_schema, struct gs_problem *problem) {
+    const struct gs_rules *rules = NULL;
+    const int error = gs_past_read_rules(past, type, event, arena, &rules, problem);
+    *ret_schema = rules != NULL ? &rules->schema : NULL;
+    return error;
 }
 
 /* Sets the timestamps of the schema's changes before and after `clock`. */

@@ -7,10 +7,15 @@
 
 #include <globalstate/schema.h>
 
+struct gs_rules;
+
 /* Reads the schema of `event`'s time into `arena`, or the newest one if `event` is NULL. The result is NULL if the type
  * had none. */
 int gs_past_read_schema(const struct gs_past *past, struct gs_slice type, const struct gs_delta *event,
                         struct gs_arena *arena, const struct gs_schema **ret_schema, struct gs_problem *problem);
+/* The same with the settings of the whole type. */
+int gs_past_read_rules(const struct gs_past *past, struct gs_slice type, const struct gs_delta *event,
+                       struct gs_arena *arena, const struct gs_rules **ret_rules, struct gs_problem *problem);
 
 /* A cache for events in the order of their timestamps. The caller zeroes it, and sets `past`, which is borrowed. */
 struct gs_past_schemas {

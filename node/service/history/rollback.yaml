@@ -20,7 +20,8 @@
       as the same rollback in a separated region, make the result wrong, the node corrects it once all regions have the
       rollback. That event has the type `gs.rollback`, and names the rollback in `data.repairs`.
 
-      Without the scope `admin`, the response is `forbidden` if the result would break a rule of the schema.
+      Without the scope `admin`, the response is `forbidden` if the result would break a rule of the schema, or if the
+      rollback would bypass a `check`, `immutable`, `transitions` or `maxGain`.
       After a split, the response is `cross_shard` if a canceled event also changed an aggregate of another shard.
 
       The rollback event is written even if its only effect is to free grant names. If a second rollback undoes the

@@ -2,6 +2,7 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
+#include "node/core/rules/rules.h"
 #include "node/core/timers/timers.h"
 #include "node/history/event_cursor.h"
 #include "node/history/locate.h"
@@ -222,12 +223,49 @@ static bool has_limits(const struct gs_schema *schema, const struct gs_rollback_
     return any;
 }
 
+static bool touches(const struct gs_op *op, const struct gs_schema_field *field) {
+    bool is_same = true;
+    for (uint32_t i = 0; is_same && i < op->path.depth && i < field->path.depth; i++) {
+        is_same =
+            gs_slice_is(field->path.names[i], "*") || gs_slice_compare(field->path.names[i], op->path.names[i]) == 0;
+    }
+    return is_same;
+}
+
+static bool may_gain(const struct gs_op *op) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, op->value.bytes, op->value.length);
+    const bool is_increment = op->kind == GS_OP_INCREMENT || op->kind == GS_OP_INCREMENT_ONCE;
+    return !is_increment || gs_read_int(&reader) >= 0;
+}
+
+/* Returns the name of a rule that judges a step rather than a state, and that the plan would bypass; or NULL. */
+static const char *find_step_rule(const struct gs_rules *rules, const struct gs_rollback_plan *plan) {
+    const char *name = plan->op_count > 0 && rules->check.length > 0 ? "check" : NULL;
+    for (uint32_t i = 0; i < rules->schema.count; i++) {
+        const struct gs_schema_field *field = &rules->schema.fields[i];
+        const char *rule = field->immutable ? "immutable" : field->transitions.length > 0 ? "transitions" : NULL;
+        for (uint32_t j = 0; name == NULL && (rule != NULL || field->gain_seconds > 0) && j < plan->op_count; j++) {
+            if (touches(&plan->ops[j], field)) {
+                name = rule == NULL && may_gain(&plan->ops[j]) ? "maxGain" : rule;
+            }
+        }
+    }
+    return name;
+}
+
 int gs_rollback_check_rules(const struct gs_past *past, struct gs_slice type, const struct gs_rollback_plan *plan,
                             bool *ret_has_limits, struct gs_problem *problem) {
     struct gs_arena arena = {0};
     struct gs_violations broken = {.arena = &arena};
-    const struct gs_schema *schema = NULL;
-    int error = gs_past_read_schema(past, type, NULL, &arena, &schema, problem);
+    const struct gs_rules *rules = NULL;
+    int error = gs_past_read_rules(past, type, NULL, &arena, &rules, problem);
+    const struct gs_schema *schema = rules != NULL ? &rules->schema : NULL;
+    const char *rule = error == 0 && rules != NULL ? find_step_rule(rules, plan) : NULL;
+    if (rule != NULL) {
+        error = gs_problem_set(problem, GS_EFORBIDDEN, NULL,
+                               "only the scope admin allows a rollback that bypasses the schema's \"%s\"", rule);
+    }
     error =
         error != 0 || schema == NULL ? error : gs_rollback_compare_rules(schema, plan->before, plan->target, &broken);
     if (error == 0 && broken.count > 0) {

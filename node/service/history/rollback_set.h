@@ -36,8 +36,8 @@ struct gs_rollback_set {
 };
 
 /* For a token without the scope `admin`: returns GS_EFORBIDDEN with a problem if the plan's result breaks a rule of the
- * type's schema that the current state keeps. The other errors are those of gs_past_read_schema. `ret_has_limits` may
- * be NULL. */
+ * type's schema that the current state keeps, or if it bypasses a rule for steps, such as a check. The other errors are
+ * those of gs_past_read_schema. `ret_has_limits` may be NULL. */
 int gs_rollback_check_rules(const struct gs_past *past, struct gs_slice type, const struct gs_rollback_plan *plan,
                             bool *ret_has_limits, struct gs_problem *problem);
 

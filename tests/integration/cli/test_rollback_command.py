@@ -102,6 +102,28 @@ class OneRegion(Case):
             self.ok("POST", path, gift)
             self.assertEqual(self.gold(id), [-100])
 
+    def test_only_an_administrator_bypasses_a_rule_for_steps(self) -> None:
+        support = token("support", SCOPES)
+        gain = {"fields": {"/gold": {"type": "counter", "maxGain": {"by": 100, "perSeconds": 60}}}}
+        steps = {"fields": {"/quests/*": {"type": "register", "transitions": {"": ["open"], "open": ["done"]}}}}
+        earn, spend = ({"op": "increment", "path": "/gold", "by": by} for by in (5, -5))
+        begin, end = ({"op": "set", "path": "/quests/q", "value": value} for value in ("open", "done"))
+        fixed = {"fields": {"/quests/*": {"type": "register", "immutable": True}}}
+        cases = [(gain, earn, earn, None), (gain, earn, spend, "maxGain"), (steps, begin, end, "transitions"),
+                 (steps, begin, earn, None), (fixed, earn, begin, "immutable"),
+                 ({"fields": {}, "check": "function check() return true end"}, earn, earn, "check")]
+        for number, (schema, first, second, rule) in enumerate(cases):
+            kind = f"steps{number}"
+            self.ok("PUT", "/schema/" + kind, schema)
+            self.ok("PATCH", f"/state/{kind}/a", {"ops": [first]})
+            written = {"aggregateType": kind, "aggregateId": "a", "eventType": "step", "ops": [second]}
+            events = {"events": [self.ok("POST", "/events", written)["eventId"]]}
+            for path in ("/rollback", f"/state/{kind}/a/rollback") if rule else ():
+                refused = self.node.call("POST", path, events, bearer=support)
+                self.assertEqual(refused.status, 403, refused)
+                self.assertIn(rule, refused.json["detail"])
+            self.ok("POST", "/rollback", events, bearer=None if rule else support)
+
     def test_concurrent_spending_does_not_outrun_the_check_of_rules(self) -> None:
         self.ok("PUT", "/schema/" + self.name, {"fields": {"/gold": {"type": "counter", "min": 0}}})
         support = token("support", SCOPES)
