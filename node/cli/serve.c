@@ -22,6 +22,7 @@
 #include "node/cli/token_keys.h"
 #include "node/front/http/server.h"
 #include "node/front/websocket/server.h"
+#include "node/history/audit_source.h"
 #include "node/history/finding.h"
 #include "node/model/shard_cluster.h"
 #include "node/runtime/config/config.h"
@@ -96,6 +97,7 @@ struct service {
     struct gs_http_server *http;
     uint32_t http_descriptors;        /* see gs_http_config */
     struct gs_stream_server *streams; /* NULL: there are none */
+    struct gs_log_audit_source audit_source;
     struct gs_audit *audit;
     struct gs_finding_log *finding; /* NULL: history is not searched */
     bool stopping;
@@ -198,6 +200,7 @@ static void stop_http(uv_work_t *work) {
     gs_stream_server_free(service->streams);
     gs_service_free(service->api);
     gs_finding_stop(service->finding);
+    gs_audit_set_source(service->audit, NULL);
 }
 
 static void on_http_stopped(uv_work_t *work, int status) {
@@ -579,10 +582,9 @@ static int start_http(struct service *service, struct gs_problem *problem) {
     int error =
         gs_audit_open(config->database_url, config->data_dir, config->audit_days * DAY_MS, &service->audit, problem);
     api.audit = service->audit;
-    if (error == 0 && config->delays_audit_counts) {
-        gs_audit_delay_counts(service->audit);
-    }
     if (error == 0) {
+        gs_log_audit_source_init(&service->audit_source, gs_gateway_history(api.gateway), &service->keys.public_key);
+        gs_audit_set_source(service->audit, &service->audit_source.base);
         start_finding(service);
         api.finding = service->finding;
         error = gs_service_new(&api, &service->api, problem);
@@ -672,6 +674,7 @@ static int run(struct service *service, struct gs_problem *problem) {
         gs_stream_server_free(service->streams);
         gs_service_free(service->api);
         gs_finding_stop(service->finding);
+        gs_audit_set_source(service->audit, NULL);
         gs_node_stop(service->node, on_node_closed, service);
         uv_run(&service->loop, UV_RUN_DEFAULT);
         return error;

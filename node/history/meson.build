@@ -35,6 +35,7 @@ past_lib = static_library(
 history_lib = static_library(
   'gs_history',
   files(
+    'audit_source.c',
     'erase.c',
     'erased_events.c',
     'fed_reader.c',

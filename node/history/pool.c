@@ -42,7 +42,7 @@ struct gs_history_pool {
     struct gs_breaker breaker;
     void (*hurry)(void *context);
     void *hurry_context;
-    atomic_bool met_damage, met_index_damage;
+    atomic_bool met_damage, met_index_damage, holds_all;
     struct gs_erased *erased; /* owned */
 };
 
@@ -425,12 +425,23 @@ void gs_history_drop_holds(struct gs_history_pool *pool) {
     pool->hold_drops++;
 }
 
+void gs_history_hold_all(struct gs_history_pool *pool, bool holds) {
+    pool->holds_all = holds;
+}
+
+bool gs_history_pool_is_attached(struct gs_history_pool *pool) {
+    pthread_mutex_lock(&pool->lock);
+    const bool is_attached = pool->attached;
+    pthread_mutex_unlock(&pool->lock);
+    return is_attached;
+}
+
 void gs_history_limit_truncation(struct gs_history_pool *pool, struct gs_truncation *truncation) {
     pthread_mutex_lock(&pool->lock);
     if (pool->holds.length > 0 && pool->holds_epoch == gs_history_holds_epoch(pool)) {
         gs_buffer_append(&truncation->holds, pool->holds.bytes, pool->holds.length);
     }
-    if (truncation->holds.length == 0) { /* also if the copy has failed */
+    if (truncation->holds.length == 0 || pool->holds_all) {
         truncation->low = 0;
     }
     pthread_mutex_unlock(&pool->lock);

@@ -39,6 +39,7 @@ void gs_history_pool_set_breaker(struct gs_history_pool *pool, uint32_t threshol
 void gs_history_pool_breaker(struct gs_history_pool *pool, struct gs_breaker *ret_breaker);
 /* The store is going to be closed: nothing is lent any more; what is lent is closed when it comes back. */
 void gs_history_pool_detach(struct gs_history_pool *pool);
+bool gs_history_pool_is_attached(struct gs_history_pool *pool);
 
 /* Lends a reader. GS_EOVERLOADED (none became free, or the index did not catch up), GS_ESTORE (there is no store, or
  * it is away), GS_EIO, GS_ECORRUPT, GS_ENOMEM. */
@@ -80,6 +81,8 @@ uint64_t gs_history_holds_epoch(struct gs_history_pool *pool);
 /* Takes `holds`, an array of struct gs_truncation_hold, and leaves the buffer empty. An empty array counts as unset. */
 void gs_history_set_holds(struct gs_history_pool *pool, uint64_t epoch, struct gs_buffer *holds);
 void gs_history_drop_holds(struct gs_history_pool *pool);
+/* While this is set, retention removes nothing, because the audit log may have to derive entries. */
+void gs_history_hold_all(struct gs_history_pool *pool, bool holds);
 void gs_history_limit_truncation(struct gs_history_pool *pool, struct gs_truncation *truncation);
 
 /* A borrower has met damage (GS_ECORRUPT). */

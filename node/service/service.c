@@ -237,11 +237,23 @@ static void detach(struct gs_request *request) {
     gs_credentials_release(request->credentials);
     request->credentials = NULL;
     request->principal = NULL;
+    if (request->audited != NULL) {
+        gs_buffer_close(&request->audited->spans);
+    }
     gs_arena_close(&request->arena);
 }
 
-/* A stream that fails has sent its status already, so it just ends. */
-static void finish(struct gs_request *request, int error) {
+static void confirm_audit(struct gs_request *request) {
+    request->steps.waiting = GS_AWAIT_NONE;
+    if (gs_request_audit_check(request) != 0) {
+        gs_fault_respond(request, &request->fault, &request->response);
+        gs_response_encode(request);
+    }
+}
+
+/* A stream that fails has sent its status already, so it just ends. Returns GS_PENDING if the response must wait for
+ * its audit entry. */
+static int finish(struct gs_request *request, int error) {
     gs_player_release(&request->claim);
     if (error != 0 && request->response.streamed) {
         request->fault = (struct gs_fault){0};
@@ -256,14 +268,20 @@ static void finish(struct gs_request *request, int error) {
     if (request->has_waited) {
         gs_timing_lap(&request->timing, GS_TIMING_WORK);
     }
-    if (request->head.method != NULL) {
-        gs_request_audit(request, request->response.status, request->fault.problem.code != 0 ? &request->fault : NULL);
+    if (request->head.method != NULL && gs_request_audit(request, request->response.status,
+                                                         request->fault.problem.code != 0 ? &request->fault : NULL)) {
+        request->steps.waiting = GS_AWAIT_AUDIT;
+        return GS_PENDING;
     }
+    confirm_audit(request);
+    return 0;
 }
 
 static enum gs_request_status report(struct gs_request *request, int result) {
-    if (result != GS_PENDING) {
-        finish(request, result);
+    if (request->steps.waiting == GS_AWAIT_AUDIT) {
+        confirm_audit(request);
+    } else if (result != GS_PENDING) {
+        result = finish(request, result);
     }
     enum gs_await_kind waiting = request->steps.waiting;
     if (request->budget.account != NULL) {
@@ -293,7 +311,7 @@ enum gs_request_status gs_service_resume(struct gs_request *request) {
     if (request->budget.account != NULL) {
         gs_budget_resume(request);
     }
-    return report(request, gs_steps_resume(request));
+    return report(request, request->steps.waiting == GS_AWAIT_AUDIT ? 0 : gs_steps_resume(request));
 }
 
 enum gs_request_status gs_service_resume_on_pool(struct gs_request *request) {

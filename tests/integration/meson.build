@@ -179,6 +179,7 @@ process_tests = [
   ['crashes', files('monitoring/test_crashes.py'), [globalstate_crashing, get_option('b_sanitize')], 400],
   ['log_output', files('monitoring/test_log_output.py'), [], 240],
   ['tracing', files('monitoring/test_tracing.py'), [], 180],
+  ['audit_recovery', files('access/test_audit_recovery.py'), [], 300],
   ['audit_reason', files('access/test_audit_reason.py'), [], 180],
   ['checkpoint_rows', files('storage/test_checkpoint_rows.py'), [], 300],
   ['derived_damage', files('storage/test_derived_damage.py'), [], 300],

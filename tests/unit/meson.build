@@ -159,7 +159,6 @@ unit_tests = [
   ['gateway', files('test_gateway.c'), [runtime]],
   ['service_steps', files('test_service_steps.c'), [fake_gateway]],
   ['view_cache', files('test_view_cache.c'), [runtime]],
-  ['audit_delay_setting', files('test_audit_delay_setting.c'), [runtime]],
   ['kept_reader', files('test_kept_reader.c'), [runtime]],
   ['kept_marks', files('test_kept_marks.c'), [store]],
   ['causal_gate', files('test_causal_gate.c'), [runtime]],

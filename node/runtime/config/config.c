@@ -101,7 +101,6 @@ enum setting {
     REDIS_TIMEOUT,
     BREAKER_THRESHOLD,
     SQL_STATES_INTERVAL,
-    AUDIT_DELAY_COUNTS,
     JWKS_REFRESH,
     WITNESS_DIR,
     LEASE,
@@ -302,9 +301,6 @@ static const struct {
                            .least = 1, .most = GS_BREAKER_THRESHOLD_MAX},
     [SQL_STATES_INTERVAL] = {"GS_SQL_STATES_INTERVAL", "sql-states-interval", "45",
                              "seconds between two updates of one row of current_states", .least = 1, .most = 3600},
-    [AUDIT_DELAY_COUNTS] = {"GS_AUDIT_DELAY_COUNTS", "audit-delay-counts", "off",
-                            "on: with SQLite and many readers, save CPU time by storing the audit log's counts of "
-                            "repeated reads about every 15 s; all: with PostgreSQL too"},
     [JWKS_REFRESH] = {"GS_JWKS_REFRESH", "jwks-refresh", "3600", "seconds between fetches of the key set", .least = 1,
                       .most = 86400},
     [WITNESS_DIR] = {"GS_WITNESS_DIR", "witness-dir", "/dev/shm",
@@ -980,18 +976,6 @@ static int read_on_off(const char *values[SETTING_COUNT], enum setting setting, 
     return error;
 }
 
-/* Programs may query the audit log of a database server themselves, so `on` does not delay its counts. */
-static int read_audit_delay(const char *values[SETTING_COUNT], struct gs_serve_config *config,
-                            struct gs_problem *problem) {
-    static const char *const modes[] = {"off", "on", "all", NULL};
-    const char *url = values[DATABASE_URL];
-    const struct gs_store_engine *engine = url != NULL ? gs_store_engine_of(url, NULL) : NULL;
-    uint32_t mode = 0;
-    const int error = read_choice(values, AUDIT_DELAY_COUNTS, modes, "on, off and all", &mode, problem);
-    config->delays_audit_counts = mode == 2 || (mode == 1 && (engine == NULL || !engine->is_server));
-    return error;
-}
-
 static int read_id_subjects(const char *values[SETTING_COUNT], struct gs_serve_config *config,
                             struct gs_problem *problem) {
     static const char *const modes[] = {"off", "on", NULL};
@@ -1162,7 +1146,6 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     }
     if (error == 0) {
         error = read_on_off(values, AWAIT_PEER, &config.awaits_peer, problem);
-        error = error != 0 ? error : read_audit_delay(values, &config, problem);
         error = error != 0 ? error : read_on_off(values, ACCEPT_LOST_KEYS, &config.accepts_lost_keys, problem);
         error = error != 0 ? error : read_on_off(values, TIMERS, &config.runs_timers, problem);
         error = error != 0 ? error : read_on_off(values, DETECTION, &config.detects_violations, problem);

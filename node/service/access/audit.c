@@ -15,11 +15,6 @@
 enum { NAMED_MAX = 4 /* rules */, METHOD_MAX = 16 /* characters */ };
 enum { WRITING = GS_SCOPE_STATE_WRITE | GS_SCOPE_EVENTS_WRITE | GS_SCOPE_SYNC_WRITE };
 
-struct gs_audit_paths {
-    size_t count;
-    struct gs_slice items[]; /* sorted; a path may occur several times */
-};
-
 static enum gs_audit_kind kind_of(const struct gs_route *route, int status) {
     if (status >= 400) {
         return GS_AUDIT_REFUSAL;
@@ -82,20 +77,33 @@ static int compare_paths(const void *a, const void *b) {
     return gs_slice_compare(*(const struct gs_slice *)a, *(const struct gs_slice *)b);
 }
 
-/* NULL if an atomic batch has failed, or when out of memory. */
-static struct gs_audit_paths *list_written(struct gs_request *request, const struct gs_command *command) {
-    size_t capacity = 0;
+static struct gs_audit_request *audited(struct gs_request *request) {
+    if (request->audited == NULL) {
+        request->audited = gs_arena_alloc(&request->arena, sizeof *request->audited);
+        *request->audited = (struct gs_audit_request){.spans.memory = request->memory};
+    }
+    return request->audited;
+}
+
+int gs_request_audit_begin(struct gs_request *request, struct gs_fault *fault) {
+    struct gs_audit *audit = request->service->audit;
+    if (audit != NULL && request->audited == NULL && request->reason.length > 0 && gs_audit_is_away(audit)) {
+        return gs_problem_set(&fault->problem, GS_ESTORE, NULL,
+                              "the audit log cannot store the write's reason now; this attempt was not applied");
+    }
+    if (audit != NULL) {
+        gs_audit_begin_request(audit, audited(request));
+    }
+    return 0;
+}
+
+static void list_written(struct gs_request *request, const struct gs_command *command) {
+    size_t capacity = 1;
+    size_t count = 0;
     for (uint32_t i = 0; i < command->request.write.count; i++) {
-        if (command->request.write.atomic && command->result.write.items[i].error != 0) {
-            return NULL;
-        }
         capacity += command->request.write.writes[i].change_count;
     }
-    struct gs_audit_paths *paths = gs_arena_alloc(&request->arena, sizeof *paths + capacity * sizeof *paths->items);
-    if (paths == NULL) {
-        return NULL;
-    }
-    paths->count = 0;
+    struct gs_slice *paths = gs_arena_alloc(&request->arena, capacity * sizeof *paths);
     for (uint32_t i = 0; i < command->request.write.count; i++) {
         const struct gs_write *write = &command->request.write.writes[i];
         const struct gs_write_result *result = &command->result.write.items[i];
@@ -104,30 +112,36 @@ static struct gs_audit_paths *list_written(struct gs_request *request, const str
         for (uint32_t j = 0; is_audited && j < write->change_count; j++) {
             const struct gs_slice segments[] = {gs_text_slice("state"), write->changes[j].aggregate_type,
                                                 write->changes[j].aggregate_id};
-            paths->items[paths->count++] = join_path(segments, 3, &request->arena);
+            paths[count++] = join_path(segments, 3, &request->arena);
         }
     }
-    qsort(paths->items, paths->count, sizeof *paths->items, compare_paths);
-    return paths;
+    qsort(paths, count, sizeof *paths, compare_paths);
+    size_t distinct = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (i == 0 || gs_slice_compare(paths[distinct - 1], paths[i]) != 0) {
+            paths[distinct++] = paths[i];
+        }
+    }
+    request->audited->paths = paths;
+    request->audited->path_count = distinct;
 }
 
 /* A write that fails with GS_ENOTSTORED is applied. Without a reason its entry is summed, and so has no path. */
 void gs_request_audit_write(struct gs_request *request, const struct gs_command *command) {
-    const bool is_in_path = request->target.segment_count >= 3;
-    if (command->error == GS_ENOTSTORED ? !is_in_path || request->reason.length == 0
-                                        : command->error == 0 && !is_in_path) {
-        request->written = command->result.write.items != NULL ? list_written(request, command) : NULL;
+    const struct gs_write_result *items = command->result.write.items;
+    bool is_written =
+        request->audited != NULL && items != NULL && (command->error == 0 || command->error == GS_ENOTSTORED);
+    for (uint32_t i = 0; is_written && command->request.write.atomic && i < command->request.write.count; i++) {
+        is_written = items[i].error == 0;
     }
-}
-
-static void add_references(struct gs_audit *audit, struct gs_audit_entry entry, const struct gs_audit_paths *paths) {
-    entry.kind = GS_AUDIT_WRITE;
-    entry.is_reference = true;
-    for (size_t i = 0; i < paths->count; i++) {
-        if (i == 0 || gs_slice_compare(paths->items[i - 1], paths->items[i]) != 0) {
-            entry.target = paths->items[i];
-            gs_audit_add(audit, &entry);
+    for (uint32_t i = 0; is_written && i < command->request.write.count; i++) {
+        if (items[i].error == 0 && items[i].seq != 0 && !items[i].replayed) {
+            const struct gs_audit_span span = {items[i].clock, items[i].clock, items[i].seq, items[i].seq};
+            gs_buffer_append(&request->audited->spans, &span, sizeof span);
         }
+    }
+    if (is_written && (request->target.segment_count < 3 || (command->error != 0 && request->reason.length == 0))) {
+        list_written(request, command);
     }
 }
 
@@ -144,13 +158,30 @@ static struct gs_slice target_of(struct gs_request *request) {
     return path.length > 0 ? path : sent;
 }
 
-void gs_request_audit(struct gs_request *request, int status, const struct gs_fault *fault) {
+static bool awaits_entry(const struct gs_request *request, const struct gs_audit_entry *entry) {
+    const bool is_change = (request->method & (GS_METHOD_GET | GS_METHOD_HEAD)) == 0 && !request->response.streamed;
+    const bool has_written =
+        entry->kind == GS_AUDIT_WRITE || (request->audited != NULL && request->audited->spans.length > 0);
+    return is_change && (entry->kind == GS_AUDIT_ADMIN || (has_written && entry->reason.length > 0));
+}
+
+int gs_request_audit_check(struct gs_request *request) {
+    if (request->audited == NULL || request->audited->wake == NULL || !request->audited->has_failed) {
+        return 0;
+    }
+    request->fault = (struct gs_fault){0};
+    return gs_problem_set(&request->fault.problem, GS_EUNCERTAIN, NULL,
+                          "the request was carried out, but its audit entry is not stored yet");
+}
+
+bool gs_request_audit(struct gs_request *request, int status, const struct gs_fault *fault) {
     const struct gs_route *route = request->route;
     struct gs_audit *audit = request->service->audit;
     bool exempt = request->leaves_no_trace && status < 400 && request->reason.length == 0;
     if (audit == NULL || (route != NULL && route->scopes == 0) || exempt || gs_role_is_rejection(fault) ||
         gs_readiness_is_rejection(request, fault)) {
-        return; /* Not audited: routes that need no token, and successful volatile writes without a reason. */
+        /* Not audited: routes that need no token, and successful volatile writes without a reason. */
+        return request->audited != NULL && gs_audit_add_request(audit, NULL, request->audited);
     }
     struct gs_buffer action = {.memory = request->memory};
     char address[INET6_ADDRSTRLEN];
@@ -182,9 +213,12 @@ void gs_request_audit(struct gs_request *request, int status, const struct gs_fa
     if (fault != NULL) {
         entry.code = gs_text_slice(gs_fault_info(fault->problem.code).name);
     }
-    gs_audit_add(audit, &entry);
-    if (request->written != NULL) {
-        add_references(audit, entry, request->written);
+    if (awaits_entry(request, &entry)) {
+        audited(request)->wake = request->steps.completion.wake;
+        request->audited->context = request->steps.completion.context;
     }
+    struct gs_audit_request plain = {0};
+    const bool waits = gs_audit_add_request(audit, &entry, request->audited != NULL ? request->audited : &plain);
     gs_buffer_close(&action);
+    return waits;
 }

@@ -104,5 +104,6 @@ void gs_handshake_audit(struct gs_request *request) {
     static const struct gs_route stream = {.methods = GS_METHOD_GET, .path = "/stream", .scopes = GS_SCOPE_STATE_READ};
     int error = request->fault.problem.code;
     request->route = &stream;
-    gs_request_audit(request, error != 0 ? gs_fault_info(error).status : 101, error != 0 ? &request->fault : NULL);
+    (void)gs_request_audit(request, error != 0 ? gs_fault_info(error).status : 101,
+                           error != 0 ? &request->fault : NULL);
 }

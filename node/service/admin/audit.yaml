@@ -11,7 +11,9 @@
       request has its own entry, except writes to volatile types. Reads and rejected requests are combined into summary
       entries, one for each subject, action, outcome and minute. The audit log does not contain the events themselves;
       the event history has them, with their actors.
-      A request with `Audit-Reason` always has its own entry.
+      A request with `Audit-Reason` always has its own entry. If a crash or an overflow has lost the entry of a write,
+      the node derives one from the event, with the action `audit.derived (EVENT_TYPE)`, the address `unknown`, and the
+      event's id as `requestId`.
 
       A token with aggregate patterns receives the entries whose `target` is an aggregate or a whole type that it covers,
       and its own subject's entries whose `target` is absent or has one segment, such as `/events`. For such a token, a

@@ -103,14 +103,14 @@ struct gs_request {
     /* Set by handlers. */
     /* the value of the response header Home, which lists the owner regions that handled the writes; in the arena */
     struct gs_slice homes;
-    struct gs_slice remark;         /* a remark for the audit log (gs_request_audit_remark), in the arena */
-    struct gs_audit_paths *written; /* the paths that gs_request_audit_write has recorded, in the arena; or NULL */
-    bool leaves_no_trace;           /* only volatile aggregates were written, so success is not audited */
-    bool is_applied;                /* this attempt or an earlier one has written an event */
-    bool is_shed;                   /* a GS_EOVERLOADED of this request is caused by load (deadline.h) */
-    struct gs_slice hidden_detail;  /* a failed call's detail, if the player does not receive it; in the arena */
-    struct gs_slice violated;       /* a failed call's gs_write_result.violated, in the arena */
-    struct gs_arena arena;          /* memory that is freed by gs_service_release */
+    struct gs_slice remark;           /* a remark for the audit log (gs_request_audit_remark), in the arena */
+    struct gs_audit_request *audited; /* what the request has written, in the arena; or NULL */
+    bool leaves_no_trace;             /* only volatile aggregates were written, so success is not audited */
+    bool is_applied;                  /* this attempt or an earlier one has written an event */
+    bool is_shed;                     /* a GS_EOVERLOADED of this request is caused by load (deadline.h) */
+    struct gs_slice hidden_detail;    /* a failed call's detail, if the player does not receive it; in the arena */
+    struct gs_slice violated;         /* a failed call's gs_write_result.violated, in the arena */
+    struct gs_arena arena;            /* memory that is freed by gs_service_release */
 
     /* The following members serve the request's steps: the callbacks that run between its waits (steps.h). */
     /* the handler's own data (gs_step_state); each callback gets the pointer that was set when it was scheduled */

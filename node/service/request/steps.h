@@ -100,7 +100,15 @@ struct gs_completion {
 
 /* The remaining declarations serve the code that runs and resumes requests. Route handlers do not need them. */
 
-enum gs_await_kind { GS_AWAIT_NONE, GS_AWAIT_COMMAND, GS_AWAIT_DISK, GS_AWAIT_SIGNAL, GS_AWAIT_OUTPUT, GS_AWAIT_BODY };
+enum gs_await_kind {
+    GS_AWAIT_NONE,
+    GS_AWAIT_COMMAND,
+    GS_AWAIT_DISK,
+    GS_AWAIT_SIGNAL,
+    GS_AWAIT_OUTPUT,
+    GS_AWAIT_BODY,
+    GS_AWAIT_AUDIT /* follows the last step (access/audit.h) */
+};
 
 struct gs_scheduled_step {
     gs_step_fn step;

@@ -388,6 +388,7 @@ int gs_await_write(struct gs_request *request, struct gs_command *command, gs_st
     int error = gs_request_wait_ms(request, "Wait", &command->wait_ms, fault);
     error = error != 0 ? error : read_stored_in(request, &command->request.write.stored_in, fault);
     error = error != 0 ? error : read_home(request, command, fault);
+    error = error != 0 ? error : gs_request_audit_begin(request, fault);
     if (error != 0) {
         return error;
     }

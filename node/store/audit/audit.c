@@ -1,9 +1,11 @@
 /* The queue of entries, and the thread that writes them. Lists of rows go one way:
  *
  *     add → queue (sums are added up) → flight → engine
- *      └──→ repeats (repeats.h) ──↑
  *
- * A list in flight is offered to the engine until it is written or lost; what comes meanwhile waits in the queue. */
+ * A list in flight is offered to the engine until it is written or lost; what comes meanwhile waits in the queue.
+ *
+ * Each flight carries the coverage that holds once it is stored. Normally, that reaches up to the oldest request in
+ * progress, and no event is read. After a start or a loss, there is a *gap*, and it advances only with the source. */
 #include "node/base/system/job_health.h"
 #include "node/base/system/queue_delay.h"
 #include "node/store/audit/engine.h"
@@ -11,7 +13,6 @@
 #include "node/base/clock.h"
 #include "node/base/system/background.h"
 #include "node/store/audit/file.h"
-#include "node/store/audit/repeats.h"
 #include "node/store/engines.h"
 #include "node/store/outage.h"
 #include "node/store/removal_clock.h"
@@ -33,11 +34,16 @@ enum {
     WAKE_AT = GS_AUDIT_WAITING_MAX / 4
 }; /* waiting entries at which the thread writes without waiting for its turn */
 
-enum { CROWD = 128 /* The number of sums per turn beyond which repeated reads are counted outside the queue. */ };
+/* Without writes, the coverage follows the wall clock at this distance, so that a start has little to search. */
+enum { IDLE_COVERAGE_MS = 300000 };
+
+enum { SLICES_FOR_A_QUERY = 4, SUM_KEY_MAX = 3 * (GS_AUDIT_TEXT_MAX + 1 + sizeof(uint64_t)) };
 
 /* A turn lasts WRITE_EVERY_MS. A transaction on a server has high fixed costs, so it stores several turns. They must
  * take less than the second of entries that a crash may lose. */
 enum { TURNS_FOR_A_SERVER = 3 };
+
+TAILQ_HEAD(requests, gs_audit_request);
 
 struct gs_audit {
     struct gs_background job;
@@ -49,8 +55,12 @@ struct gs_audit {
     struct gs_audit_engine *engine;
     struct gs_audit_row *flight;
     struct gs_arena flight_rows; /* holds them */
-    uint32_t flight_count;
-    uint64_t batch; /* of the flight */
+    uint32_t flight_count;       /* of those that cannot be derived */
+    uint64_t batch;              /* of the flight */
+    bool is_flying;              /* a flight may have only a coverage */
+    struct gs_audit_source *source;
+    bool has_coverage; /* it has been read */
+    struct gs_audit_coverage stored, flight_coverage;
 
     pthread_mutex_t lock; /* guards the rest */
     struct gs_audit_row *first, *last;
@@ -60,9 +70,14 @@ struct gs_audit {
     uint64_t queued_ms; /* when `first` was added, on the monotonic clock */
     bool away;          /* the thread's last attempt found the engine unavailable */
     struct gs_table sums;
-    bool delays_counts;
-    struct gs_audit_repeats repeats;
-    uint64_t lost; /* for want of memory or of room, or refused */
+    uint32_t derivable;               /* the rows of the queue that the source can replace */
+    struct gs_buffer spans;           /* the events that the queue covers */
+    bool is_awaited;                  /* a request waits for the queue */
+    struct requests writers, waiters; /* in the order of their arrival */
+    gs_hlc newest;                    /* of the own events that are known to be committed */
+    gs_hlc gap_end;  /* no later event has lost its entry; UINT64_MAX until the source has found the last event */
+    uint64_t losses; /* flights */
+    uint64_t lost;   /* for want of memory or of room, or refused */
 };
 
 static const char *const kind_names[GS_AUDIT_KINDS] = {"write", "admin", "read", "refusal"};
@@ -203,97 +218,199 @@ static void say_lost(struct gs_audit *audit) {
     }
 }
 
-/* With the lock. Adds `count` entries, of which `entry` is the newest, to a sum in the queue. Returns false if the
- * queue does not have that sum. */
-static bool add_to_sum(struct gs_audit *audit, const struct gs_audit_entry *entry, struct gs_slice key,
-                       uint64_t count) {
+/* The key that all entries of one sum share. The texts contain no NUL. */
+static struct gs_slice sum_key(const struct gs_audit_entry *entry, uint8_t space[SUM_KEY_MAX]) {
+    const uint64_t numbers[] = {(uint64_t)entry->kind, (uint64_t)entry->status, entry->time_ms / GS_AUDIT_MINUTE_MS};
+    const struct gs_slice parts[] = {entry->subject, entry->action, entry->code};
+    uint8_t *at = space;
+    for (size_t i = 0; i < 3; i++) {
+        (void)put(&at, parts[i]);
+        *at++ = 0;
+    }
+    (void)put(&at, gs_slice_make(numbers, sizeof numbers));
+    return gs_slice_make(space, (size_t)(at - space));
+}
+
+/* With the lock. Returns false if the queue does not have that sum. */
+static bool add_to_sum(struct gs_audit *audit, const struct gs_audit_entry *entry, struct gs_slice key) {
     struct gs_audit_row *row = (struct gs_audit_row *)gs_table_find(&audit->sums, key);
     if (row != NULL) {
-        row->count += count;
+        row->count++;
         row->last_ms = entry->time_ms;
     }
     return row != NULL;
 }
 
-/* With the lock. Returns NULL when out of memory. */
-static struct gs_audit_row *add_row(struct gs_audit *audit, const struct gs_audit_entry *entry, struct gs_slice key) {
+/* With the lock. */
+static void add_row(struct gs_audit *audit, const struct gs_audit_entry *entry, struct gs_slice key) {
     struct gs_audit_row *row = row_new(audit, entry, key);
-    if (row == NULL || (row->summed && gs_table_insert(&audit->sums, &row->entry) != 0)) {
-        audit->lost++;
-        return NULL;
+    if (row->summed) {
+        (void)gs_table_insert(&audit->sums, &row->entry); /* only an allocation can fail */
     }
     push(audit, row);
-    return row;
 }
 
-/* With the lock. The queue's limits do not apply, because it takes off next. */
-static void add_repeats(void *context, const struct gs_audit_entry *last, struct gs_slice key, uint64_t count) {
-    struct gs_audit_row *row = add_to_sum(context, last, key, count) ? NULL : add_row(context, last, key);
-    if (row != NULL) {
-        row->count = count;
-    }
+static gs_hlc later(gs_hlc a, gs_hlc b) {
+    return a > b ? a : b;
 }
 
-enum repeats { DUE_REPEATS, ALL_REPEATS };
+/* With the lock. No request in progress has an event up to the result. */
+static gs_hlc settled_clock(const struct gs_audit *audit) {
+    const struct gs_audit_request *oldest = TAILQ_FIRST(&audit->writers);
+    return oldest != NULL ? oldest->floor : audit->newest;
+}
 
-/* With `writing`: the queue takes off, if nothing is in flight. */
-static void take_off(struct gs_audit *audit, enum repeats which) {
-    if (audit->flight != NULL) {
-        return;
-    }
+/* With `writing`. */
+static bool has_gap(struct gs_audit *audit) {
     pthread_mutex_lock(&audit->lock);
-    gs_audit_repeats_release(&audit->repeats, which == ALL_REPEATS ? GS_AUDIT_REPEATS_CYCLE : audit->turns, add_repeats,
-                             audit);
+    const bool result = audit->gap_end > audit->stored.clock;
+    pthread_mutex_unlock(&audit->lock);
+    return result;
+}
+
+/* With `writing`: the queue takes off. The source has added the missing entries up to `derived`. */
+static void take_off(struct gs_audit *audit, gs_hlc derived) {
+    pthread_mutex_lock(&audit->lock);
     say_lost(audit);
     /* An entry is not late before its turn has come. */
     gs_queue_delay_note(GS_QUEUE_AUDIT, audit->count > 0 ? audit->queued_ms + audit->turns * WRITE_EVERY_MS : 0,
                         gs_mono_ms());
+    gs_hlc clock = audit->gap_end > audit->stored.clock ? derived : settled_clock(audit);
+    const uint64_t now_ms = gs_wall_ms();
+    if (audit->gap_end <= audit->stored.clock && TAILQ_EMPTY(&audit->writers) &&
+        now_ms > gs_hlc_ms(audit->stored.clock) + 2 * (uint64_t)IDLE_COVERAGE_MS) {
+        derived = clock = later(clock, gs_hlc_from_ms(now_ms - IDLE_COVERAGE_MS));
+    }
+    struct gs_buffer spans = audit->spans;
+    audit->is_flying = audit->count > 0 || (audit->has_coverage && derived > audit->stored.clock);
+    audit->engine->syncs = audit->is_awaited;
     audit->flight = audit->first;
-    audit->flight_count = audit->count;
+    audit->flight_count = audit->count - audit->derivable;
     audit->flight_rows = audit->rows;
     audit->rows = (struct gs_arena){0};
+    audit->spans = (struct gs_buffer){0};
     audit->first = audit->last = NULL;
-    audit->count = 0;
+    audit->count = audit->derivable = 0;
     audit->bytes = 0;
+    audit->is_awaited = false;
     gs_table_close(&audit->sums);
     pthread_mutex_unlock(&audit->lock);
+    gs_buffer_close(&audit->flight_coverage.spans);
+    audit->flight_coverage = gs_audit_coverage_extend(&audit->stored, clock, &spans);
+    audit->engine->coverage = audit->has_coverage ? &audit->flight_coverage : NULL;
+    gs_buffer_close(&spans);
     audit->batch++;
 }
 
 /* With `writing`. 0, or GS_ESTORE: it stays in flight. */
 static int land(struct gs_audit *audit) {
-    int error = 0;
-    if (audit->flight != NULL) {
-        error = audit->engine->methods->write(audit->engine, audit->flight, audit->batch);
-        gs_job_health_report(GS_JOB_ID_AUDIT, error, audit->engine->reason);
+    if (!audit->is_flying) {
+        return 0;
     }
+    const int error = audit->engine->methods->write(audit->engine, audit->flight, audit->batch);
+    gs_job_health_report(GS_JOB_ID_AUDIT, error, audit->engine->reason);
     if (error == GS_ESTORE) {
         return error;
     }
     if (error != 0) {
         pthread_mutex_lock(&audit->lock);
         audit->lost += audit->flight_count;
+        audit->losses++;
+        audit->gap_end = later(audit->gap_end, audit->newest);
         pthread_mutex_unlock(&audit->lock);
+    } else if (audit->engine->coverage != NULL) {
+        gs_buffer_close(&audit->stored.spans);
+        audit->stored = audit->flight_coverage;
+        audit->flight_coverage = (struct gs_audit_coverage){0};
     }
     gs_arena_close(&audit->flight_rows);
-    audit->flight = NULL;
+    audit->is_flying = false;
     return 0;
 }
 
+/* With `writing`. A standby must wait with this until its predecessor has ended. */
+static int read_coverage(struct gs_audit *audit, bool is_active) {
+    pthread_mutex_lock(&audit->lock);
+    is_active = is_active || audit->spans.length > 0;
+    pthread_mutex_unlock(&audit->lock);
+    if (audit->has_coverage || !is_active) {
+        return 0;
+    }
+    const int error = audit->engine->methods->read_coverage(audit->engine, &audit->stored);
+    gs_job_health_report(GS_JOB_ID_AUDIT, error, audit->engine->reason);
+    audit->has_coverage = error == 0;
+    return error;
+}
+
 /* With `writing`: all that waits. */
-static int write_all(struct gs_audit *audit, enum repeats which) {
+static int write_all(struct gs_audit *audit) {
     int error = land(audit); /* of an earlier attempt */
+    error = error != 0 ? error : read_coverage(audit, audit->source != NULL && audit->source->is_open(audit->source));
     if (error == 0) {
-        take_off(audit, which);
+        take_off(audit, 0);
         error = land(audit);
     }
     return error;
 }
 
+/* With `writing`. Writes all that waits, and then derives a part of the gap. Returns 1 if that should go on at once, 0,
+ * or GS_ESTORE. */
+static int fill_gap(struct gs_audit *audit) {
+    pthread_mutex_lock(&audit->lock);
+    const gs_hlc until = settled_clock(audit); /* first, so that the entries up to it are stored or lost below */
+    pthread_mutex_unlock(&audit->lock);
+    const uint64_t losses = audit->losses;
+    int error = write_all(audit);
+    if (error != 0 || audit->losses != losses || audit->source == NULL || !audit->has_coverage || !has_gap(audit)) {
+        return error;
+    }
+    const gs_hlc after = audit->stored.clock;
+    struct gs_audit_gap gap = {
+        .audit = audit, .after = after, .until = later(after, until), .reached = after, .newest = UINT64_MAX};
+    gs_audit_coverage_list(&audit->stored, &gap.spans);
+    audit->source->derive(audit->source, &gap);
+    gs_buffer_close(&gap.spans);
+    pthread_mutex_lock(&audit->lock);
+    if (audit->gap_end == UINT64_MAX && gap.newest != UINT64_MAX) {
+        audit->gap_end = audit->newest = later(audit->newest, gap.newest);
+    }
+    const bool has_more = gap.newest == UINT64_MAX || gap.reached < settled_clock(audit);
+    pthread_mutex_unlock(&audit->lock);
+    take_off(audit, gap.reached > after ? gap.reached : 0);
+    error = land(audit);
+    return error != 0 ? error : gap.has_read && has_more && audit->losses == losses && has_gap(audit);
+}
+
+/* With `writing`. Ends the waits that began before this attempt, and returns like fill_gap. */
+static int write_for_waiters(struct gs_audit *audit) {
+    struct requests waiters = TAILQ_HEAD_INITIALIZER(waiters);
+    pthread_mutex_lock(&audit->lock);
+    TAILQ_CONCAT(&waiters, &audit->waiters, link);
+    pthread_mutex_unlock(&audit->lock);
+    const uint64_t losses = audit->losses;
+    audit->engine->fails_fast = !TAILQ_EMPTY(&waiters);
+    const int result = fill_gap(audit);
+    audit->engine->fails_fast = false;
+    pthread_mutex_lock(&audit->lock);
+    audit->away = result < 0 || audit->losses != losses;
+    pthread_mutex_unlock(&audit->lock);
+    for (struct gs_audit_request *each = TAILQ_FIRST(&waiters), *next; each != NULL; each = next) {
+        next = TAILQ_NEXT(each, link);
+        each->has_failed = result < 0 || each->losses != audit->losses;
+        each->wake(each->context);
+    }
+    return result;
+}
+
 static void step(void *context) {
     struct gs_audit *audit = context;
     pthread_mutex_lock(&audit->writing);
-    const bool away = write_all(audit, DUE_REPEATS) != 0;
+    const bool goes_on = write_for_waiters(audit) > 0;
+    const bool away = audit->away;
+    const bool is_behind = audit->source != NULL && has_gap(audit);
+    if (audit->source != NULL) {
+        audit->source->hold(audit->source, away || is_behind);
+    }
     uint64_t now = gs_removal_clock_ms();
     bool has_work = !away && audit->engine->methods->tend != NULL && audit->engine->methods->tend(audit->engine);
     if (!away && audit->retention_ms != 0 && now > audit->retention_ms && gs_mono_ms() >= audit->trim_ms) {
@@ -304,14 +421,12 @@ static void step(void *context) {
     }
     pthread_mutex_unlock(&audit->writing);
     pthread_mutex_lock(&audit->lock);
-    audit->away = away;
-    const uint64_t pause_ms =
-        audit->lost > 0 || audit->repeats.sums.count > 0 ? audit->turns * WRITE_EVERY_MS : IDLE_MS;
+    const uint64_t pause_ms = audit->lost > 0 || audit->count > 0 ? audit->turns * WRITE_EVERY_MS : IDLE_MS;
     pthread_mutex_unlock(&audit->lock);
     if (away) {
         gs_background_retry(&audit->job, RETRY_EVERY_MS, RETRY_EVERY_MS);
     } else {
-        gs_background_request(&audit->job, has_work ? WRITE_EVERY_MS : pause_ms);
+        gs_background_request(&audit->job, goes_on ? 1 : has_work || is_behind ? WRITE_EVERY_MS : pause_ms);
     }
 }
 
@@ -319,7 +434,7 @@ static void write_rest(void *context) {
     struct gs_audit *audit = context;
     if (!gs_background_is_failing(&audit->job)) { /* else what waits is not worth the wait for it */
         pthread_mutex_lock(&audit->writing);
-        (void)write_all(audit, ALL_REPEATS);
+        (void)write_all(audit);
         pthread_mutex_unlock(&audit->writing);
     }
 }
@@ -338,7 +453,9 @@ static int start(struct gs_audit_engine *engine, uint64_t retention_ms, struct g
     audit->turns = engine->methods->local ? 1 : TURNS_FOR_A_SERVER;
     audit->retention_ms = retention_ms;
     randombytes_buf(audit->sums.secret, sizeof audit->sums.secret);
-    gs_audit_repeats_open(&audit->repeats);
+    TAILQ_INIT(&audit->writers);
+    TAILQ_INIT(&audit->waiters);
+    audit->gap_end = UINT64_MAX;
     randombytes_buf(&audit->batch, sizeof audit->batch);
     audit->batch >>= 2; /* other than those of an earlier process, and a number in every engine */
     pthread_mutex_init(&audit->lock, NULL);
@@ -362,10 +479,15 @@ int gs_audit_open(const char *url, const char *directory, uint64_t retention_ms,
     return error != 0 ? error : start(engine, retention_ms, ret_audit, problem);
 }
 
-void gs_audit_delay_counts(struct gs_audit *audit) {
-    pthread_mutex_lock(&audit->lock);
-    audit->delays_counts = true;
-    pthread_mutex_unlock(&audit->lock);
+void gs_audit_set_source(struct gs_audit *audit, struct gs_audit_source *source) {
+    if (audit != NULL) {
+        pthread_mutex_lock(&audit->writing);
+        audit->source = source;
+        if (source != NULL) {
+            source->hold(source, true);
+        }
+        pthread_mutex_unlock(&audit->writing);
+    }
 }
 
 void gs_audit_close(struct gs_audit *audit) {
@@ -377,58 +499,144 @@ void gs_audit_close(struct gs_audit *audit) {
     gs_arena_close(&audit->flight_rows);
     gs_arena_close(&audit->rows);
     gs_table_close(&audit->sums);
-    gs_audit_repeats_close(&audit->repeats);
+    gs_buffer_close(&audit->spans);
+    gs_buffer_close(&audit->stored.spans);
+    gs_buffer_close(&audit->flight_coverage.spans);
     pthread_mutex_destroy(&audit->lock);
     pthread_mutex_destroy(&audit->writing);
     free(audit);
 }
 
-/* With the lock. Returns false, and does nothing, if the entry needs a row and the queue is full. */
-static bool add(struct gs_audit *audit, const struct gs_audit_entry *entry, struct gs_slice key) {
-    if (key.length > 0 && (gs_audit_repeats_count(&audit->repeats, entry, key) || add_to_sum(audit, entry, key, 1))) {
-        return true;
-    }
-    if (audit->away ? audit->count >= GS_AUDIT_WAITING_MAX : audit->bytes >= GS_AUDIT_BACKLOG_BYTES) {
+/* An entry as the engines take it. */
+struct cleaned {
+    struct gs_audit_entry kept;
+    struct gs_slice sum; /* its key, or empty */
+    uint8_t texts[TEXTS][GS_AUDIT_TEXT_MAX];
+    uint8_t id_and_reason[GS_AUDIT_ID_AND_REASON_MAX];
+    uint8_t key[SUM_KEY_MAX];
+};
+
+static void clean_entry(const struct gs_audit_entry *entry, struct cleaned *out) {
+    struct gs_audit_entry kept = *entry;
+    bool summed = (entry->kind == GS_AUDIT_READ || entry->kind == GS_AUDIT_REFUSAL) && entry->reason.length == 0;
+    kept.subject = clean(entry->subject, out->texts[0]);
+    kept.address = clean(entry->address, out->texts[1]);
+    kept.action = clean(entry->action, out->texts[2]);
+    kept.code = clean(entry->code, out->texts[3]);
+    kept.target = summed ? (struct gs_slice){0} : clean(entry->target, out->texts[4]);
+    kept.request_id = summed ? (struct gs_slice){0} : join_request(entry, out->id_and_reason);
+    kept.traceparent = kept.reason = (struct gs_slice){0};
+    out->kept = kept;
+    out->sum = summed ? sum_key(&kept, out->key) : (struct gs_slice){0};
+}
+
+static bool is_full(const struct gs_audit *audit) {
+    return audit->away ? audit->count >= GS_AUDIT_WAITING_MAX : audit->bytes >= GS_AUDIT_BACKLOG_BYTES;
+}
+
+/* With the lock. Returns false, and does nothing, if the request needs a row and the queue is full. */
+static bool add(struct gs_audit *audit, const struct gs_audit_entry *entry, const struct cleaned *cleaned,
+                const struct gs_audit_request *request) {
+    const uint32_t count = audit->count;
+    const bool needs_rows = request->path_count > 0 || request->spans.length > 0;
+    if (needs_rows && is_full(audit)) {
         return false;
     }
-    const struct gs_audit_row *row = add_row(audit, entry, key);
-    const bool may_delay = entry->kind == GS_AUDIT_READ && audit->delays_counts;
-    if (row != NULL && row->summed && may_delay && audit->sums.count > audit->turns * CROWD) {
-        gs_audit_repeats_watch(&audit->repeats, key);
+    if (cleaned->sum.length == 0 || !add_to_sum(audit, &cleaned->kept, cleaned->sum)) {
+        if (is_full(audit)) {
+            return false;
+        }
+        add_row(audit, &cleaned->kept, cleaned->sum);
     }
+    uint8_t id_and_reason[GS_AUDIT_ID_AND_REASON_MAX];
+    uint8_t path[GS_AUDIT_TEXT_MAX];
+    struct gs_audit_entry reference = cleaned->kept;
+    reference.kind = GS_AUDIT_WRITE;
+    reference.is_reference = true;
+    if (cleaned->sum.length > 0 && request->path_count > 0) {
+        reference.request_id = join_request(entry, id_and_reason);
+    }
+    for (size_t i = 0; i < request->path_count; i++) {
+        reference.target = clean(request->paths[i], path);
+        add_row(audit, &reference, (struct gs_slice){0});
+    }
+    gs_buffer_append(&audit->spans, request->spans.bytes, request->spans.length);
+    audit->derivable += request->spans.length > 0 ? audit->count - count : 0;
     return true;
 }
 
-/* Every request comes through here. Rows come from an arena, which calls the allocator once for hundreds of them. */
-void gs_audit_add(struct gs_audit *audit, const struct gs_audit_entry *entry) {
-    if (audit == NULL) {
-        return;
+void gs_audit_begin_request(struct gs_audit *audit, struct gs_audit_request *request) {
+    if (!request->has_begun) {
+        request->has_begun = true;
+        pthread_mutex_lock(&audit->lock);
+        request->floor = audit->newest;
+        TAILQ_INSERT_TAIL(&audit->writers, request, link);
+        pthread_mutex_unlock(&audit->lock);
     }
-    uint8_t texts[TEXTS][GS_AUDIT_TEXT_MAX];
-    uint8_t id_and_reason[GS_AUDIT_ID_AND_REASON_MAX];
-    uint8_t key[GS_AUDIT_SUM_KEY_MAX];
-    struct gs_audit_entry kept = *entry;
-    bool summed = (entry->kind == GS_AUDIT_READ || entry->kind == GS_AUDIT_REFUSAL) && entry->reason.length == 0;
-    kept.subject = clean(entry->subject, texts[0]);
-    kept.address = clean(entry->address, texts[1]);
-    kept.action = clean(entry->action, texts[2]);
-    kept.code = clean(entry->code, texts[3]);
-    kept.target = summed ? (struct gs_slice){0} : clean(entry->target, texts[4]);
-    kept.request_id = summed ? (struct gs_slice){0} : join_request(entry, id_and_reason);
-    kept.traceparent = kept.reason = (struct gs_slice){0};
-    const struct gs_slice sum = summed ? gs_audit_sum_key(&kept, key) : (struct gs_slice){0};
+}
+
+/* Every request comes through here. Rows come from an arena, which calls the allocator once for hundreds of them. */
+bool gs_audit_add_request(struct gs_audit *audit, const struct gs_audit_entry *entry,
+                          struct gs_audit_request *request) {
+    const struct gs_audit_span *spans = (const void *)request->spans.bytes;
+    const size_t span_count = request->spans.length / sizeof *spans;
+    struct cleaned cleaned;
+    if (entry != NULL) {
+        clean_entry(entry, &cleaned);
+    }
     pthread_mutex_lock(&audit->lock);
-    bool added = add(audit, &kept, sum);
-    if (!added && audit->engine->methods->local) {
+    bool added = entry == NULL || add(audit, entry, &cleaned, request);
+    if (!added && audit->engine->methods->local && !audit->away) {
         pthread_mutex_unlock(&audit->lock);
         pthread_mutex_lock(&audit->writing);
-        (void)write_all(audit, DUE_REPEATS); /* what it does not write counts as lost below */
+        (void)write_all(audit); /* what it does not write counts as lost below */
         pthread_mutex_unlock(&audit->writing);
         pthread_mutex_lock(&audit->lock);
-        added = add(audit, &kept, sum);
+        added = add(audit, entry, &cleaned, request);
     }
-    audit->lost += added ? 0 : 1;
+    for (size_t i = 0; i < span_count; i++) {
+        audit->newest = later(audit->newest, spans[i].last);
+    }
+    if (!added && span_count > 0) {
+        audit->gap_end = later(audit->gap_end, audit->newest);
+    }
+    audit->lost += !added && span_count == 0;
+    if (request->has_begun) {
+        TAILQ_REMOVE(&audit->writers, request, link);
+    }
+    const bool waits = added && request->wake != NULL;
+    request->has_failed = !added;
+    if (waits) {
+        request->losses = audit->losses;
+        audit->is_awaited = true;
+        TAILQ_INSERT_TAIL(&audit->waiters, request, link);
+        gs_background_hurry(&audit->job);
+    }
     pthread_mutex_unlock(&audit->lock);
+    return waits;
+}
+
+void gs_audit_add(struct gs_audit *audit, const struct gs_audit_entry *entry) {
+    if (audit != NULL) {
+        (void)gs_audit_add_request(audit, entry, &(struct gs_audit_request){0});
+    }
+}
+
+/* The queue's limits do not apply, because it takes off next. */
+void gs_audit_add_derived(struct gs_audit *audit, const struct gs_audit_entry *entry) {
+    struct cleaned cleaned;
+    clean_entry(entry, &cleaned);
+    pthread_mutex_lock(&audit->lock);
+    add_row(audit, &cleaned.kept, cleaned.sum);
+    audit->derivable++;
+    pthread_mutex_unlock(&audit->lock);
+}
+
+bool gs_audit_is_away(struct gs_audit *audit) {
+    pthread_mutex_lock(&audit->lock);
+    const bool away = audit->away;
+    pthread_mutex_unlock(&audit->lock);
+    return away;
 }
 
 static void show_text(const char *name, struct gs_slice text, struct gs_buffer *out) {
@@ -498,9 +706,12 @@ int gs_audit_query(struct gs_audit *audit, const struct gs_audit_query *query, s
         return GS_ESTORE;
     }
     audit->engine->fails_fast = true;
-    int error = write_all(audit, ALL_REPEATS);
+    int error = 1;
+    for (int i = 0; error > 0 && i < SLICES_FOR_A_QUERY; i++) {
+        error = fill_gap(audit);
+    }
     gs_buffer_byte(out, '[');
-    error = error != 0 ? error : audit->engine->methods->query(audit->engine, query, out, ret_next);
+    error = error < 0 ? error : audit->engine->methods->query(audit->engine, query, out, ret_next);
     audit->engine->fails_fast = false;
     pthread_mutex_unlock(&audit->writing);
     gs_buffer_byte(out, ']');

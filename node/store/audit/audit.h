@@ -3,9 +3,11 @@
  * Each write and each administrative call is an entry of its own. Reads and refusals are summed, one entry a subject,
  * action, outcome and minute, so that a flood of them cannot fill the disk. Entries are handed over without waiting and
  * written behind by the log's own thread, within a second: to a SQLite database of their own, or to the table
- * audit_log of the region's PostgreSQL. While that is away they wait, up to a bound; how many found no room is said by
- * an entry ("audit.lost") once it is back. What was not written when the machine failed is lost (the events themselves
- * are in the region's log, with their actors). Entries older than the retention are removed. Any thread may call.
+ * audit_log of the region's PostgreSQL. While that is away they wait, up to a bound. Entries older than the retention
+ * are removed. Any thread may call.
+ *
+ * The log records which events have their entries (coverage.h). After a start or an overflow, it derives the missing
+ * ones from a source. Other entries that found no room are counted in an entry "audit.lost".
  *
  * An entry with a reason is never summed, whatever its kind.
  *
@@ -15,11 +17,14 @@
 #ifndef GS_NODE_STORE_AUDIT_AUDIT_H
 #define GS_NODE_STORE_AUDIT_AUDIT_H
 
+#include "node/store/audit/coverage.h"
+
 #include <globalstate/error.h>
 #include <globalstate/memory.h>
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 struct gs_audit;
 
@@ -56,15 +61,59 @@ struct gs_audit_entry {
  * with a line in `problem`. Neither a server that is away nor a file that is unusable (file.h) is an error. */
 int gs_audit_open(const char *url, const char *directory, uint64_t retention_ms, struct gs_audit **ret_audit,
                   struct gs_problem *problem);
-/* From now on, while many subjects are reading, the engine receives the first read of a sum as usual, and its count
- * about every 15 s (repeats.h). A query still returns the current count. */
-void gs_audit_delay_counts(struct gs_audit *audit);
 /* Writes what waits, unless it has to wait for PostgreSQL to come back. NULL is allowed. */
 void gs_audit_close(struct gs_audit *audit);
 
 /* NULL is allowed: nothing is kept. The call does not wait for the engine, with one exception: if the backlog is full
  * and the engine is SQLite, the caller writes the backlog so that no entry is lost. */
 void gs_audit_add(struct gs_audit *audit, const struct gs_audit_entry *entry);
+
+/* A request that may write events, or that waits for its entry. The caller zeroes it and sets the public members. It
+ * must not move until gs_audit_add_request has returned false, or `wake` is called. */
+struct gs_audit_request {
+    struct gs_buffer spans;       /* the events that it has written, as an array of struct gs_audit_span */
+    const struct gs_slice *paths; /* the targets of its references */
+    size_t path_count;
+    void (*wake)(void *context); /* NULL, or called on the log's thread after the attempt to store the entry */
+    void *context;
+    bool has_failed; /* the result of that attempt; the entry may still be stored later */
+    /* The rest is private. */
+    TAILQ_ENTRY(gs_audit_request) link;
+    bool has_begun;
+    gs_hlc floor; /* its events are later */
+    uint64_t losses;
+};
+
+/* Call this before the request writes an event. No entry is derived for its events until it is added. */
+void gs_audit_begin_request(struct gs_audit *audit, struct gs_audit_request *request);
+/* Ends the request, and adds its entry and references like gs_audit_add, all or none. `entry` is NULL if the request
+ * needs none. Returns true if `wake` is going to be called. */
+bool gs_audit_add_request(struct gs_audit *audit, const struct gs_audit_entry *entry, struct gs_audit_request *request);
+/* True if the last attempt to store entries has failed. */
+bool gs_audit_is_away(struct gs_audit *audit);
+
+/* The region's own events in (after, until] and outside `spans` lack their entries. */
+struct gs_audit_gap {
+    struct gs_audit *audit;
+    gs_hlc after, until;
+    struct gs_buffer spans;
+    /* The source updates the rest. */
+    gs_hlc reached; /* it has added the entries up to here; at first `after` */
+    gs_hlc newest;  /* the last own event of the log when its search began; UINT64_MAX until it is known */
+    bool has_read;
+};
+
+/* The log of events. */
+struct gs_audit_source {
+    bool (*is_open)(struct gs_audit_source *source); /* false in a standby, which must not use the coverage */
+    /* Does a bounded part of the work, and calls gs_audit_add_derived for each entry. */
+    void (*derive)(struct gs_audit_source *source, struct gs_audit_gap *gap);
+    void (*hold)(struct gs_audit_source *source, bool holds); /* whether retention must keep all events */
+};
+
+/* Borrows the source until a call with NULL. Set it before the first request begins. `audit` may be NULL. */
+void gs_audit_set_source(struct gs_audit *audit, struct gs_audit_source *source);
+void gs_audit_add_derived(struct gs_audit *audit, const struct gs_audit_entry *entry);
 
 struct gs_audit_query {
     struct gs_slice subject; /* exactly, or a player as player:PLAYER_ID; empty: any */

@@ -12,6 +12,7 @@ struct copy {
     uint32_t count;
     uint64_t before; /* the number that precedes the oldest entry */
     bool has_begun;
+    uint64_t newest_ms;
     const struct gs_copy_progress *progress;
 };
 
@@ -40,6 +41,7 @@ static int add_row(struct gs_audit_scan *scan, const struct gs_audit_row *stored
         return GS_ENOMEM;
     }
     *row = *stored;
+    copy->newest_ms = row->last_ms > copy->newest_ms ? row->last_ms : copy->newest_ms;
     struct gs_slice *const texts[] = {&row->kept.subject, &row->kept.address, &row->kept.action,
                                       &row->kept.target,  &row->kept.code,    &row->kept.request_id};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
@@ -81,6 +83,12 @@ int gs_audit_copy(struct gs_audit_location from, struct gs_audit_location to, co
     error = scan_log(to, &(struct gs_audit_scan){.visit = reject_row});
     error = error != 0 ? error : scan_log(from, &copy.scan);
     error = error != 0 ? error : flush(&copy);
+    if (error == 0 && copy.has_begun) { /* the node derives the entries of later events */
+        const struct gs_audit_coverage coverage = {.clock = gs_hlc_from_ms(copy.newest_ms + 1) - 1};
+        copy.to->coverage = &coverage;
+        error = copy.to->methods->write(copy.to, NULL, 0);
+        copy.to->coverage = NULL;
+    }
     copy.to->methods->close(copy.to);
     gs_arena_close(&copy.arena);
     return error == 0 ? 0

@@ -37,9 +37,12 @@ struct gs_audit_engine;
 struct gs_audit_engine_methods {
     /* Writing costs no more than a moment: who finds no room for an entry may do it. */
     bool local;
-    /* Writes the rows, all of them or none. `batch` is another number for each list. 0; GS_ESTORE: away or full, the
-     * same list with the same number may be tried again and counts once; others: they are lost. */
+    /* Writes the rows, which may be none, and engine->coverage in one transaction. `batch` is another number for each
+     * list. 0; GS_ESTORE: away or full, the same list with the same number may be tried again and counts once; others:
+     * they are lost. */
     int (*write)(struct gs_audit_engine *engine, const struct gs_audit_row *first, uint64_t batch);
+    /* Reads what `write` has stored last. A new log covers the events up to its creation. 0 or GS_ESTORE. */
+    int (*read_coverage)(struct gs_audit_engine *engine, struct gs_audit_coverage *ret_coverage);
     /* Removes some of the entries that are older. Returns 1 if more of them may be left, 0, or an error, after
      * which it is tried again later. */
     int (*trim)(struct gs_audit_engine *engine, uint64_t before_ms);
@@ -57,6 +60,8 @@ struct gs_audit_engine {
     const char *reason; /* the database's message after `write` or `trim` has failed; borrowed, may be NULL */
     bool is_damaged;    /* a call has found that the SQLite database is damaged */
     bool fails_fast;    /* a request waits for the current call, which should end in an outage (node/store/outage.h) */
+    bool syncs;         /* the next `write` must survive a power failure */
+    const struct gs_audit_coverage *coverage; /* for the next `write`; NULL leaves the stored one unchanged */
 };
 
 /* What a store's engine opens for gs_audit_open (node/store/engines.h); errors as that. */

@@ -88,9 +88,16 @@ static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *f
     if (!prepare(file)) {
         return GS_ESTORE;
     }
+    file->open->syncs = base->syncs;
+    file->open->coverage = base->coverage;
     const int error = file->open->methods->write(file->open, first, batch);
     base->reason = file->open->reason;
     return error != 0 && file->open->is_damaged ? GS_ESTORE : error;
+}
+
+static int read_coverage(struct gs_audit_engine *base, struct gs_audit_coverage *ret_coverage) {
+    struct file_engine *file = (struct file_engine *)base;
+    return prepare(file) ? file->open->methods->read_coverage(file->open, ret_coverage) : GS_ESTORE;
 }
 
 static int trim(struct gs_audit_engine *base, uint64_t before_ms) {
@@ -127,8 +134,13 @@ static void close_engine(struct gs_audit_engine *base) {
 }
 
 struct gs_audit_engine *gs_audit_file_open(const char *directory) {
-    static const struct gs_audit_engine_methods methods = {
-        .local = true, .write = write_rows, .trim = trim, .query = query_rows, .tend = tend, .close = close_engine};
+    static const struct gs_audit_engine_methods methods = {.local = true,
+                                                           .write = write_rows,
+                                                           .read_coverage = read_coverage,
+                                                           .trim = trim,
+                                                           .query = query_rows,
+                                                           .tend = tend,
+                                                           .close = close_engine};
     const size_t size = strlen(directory) + 1;
     struct file_engine *file = calloc(1, sizeof *file + size);
     if (file == NULL) {

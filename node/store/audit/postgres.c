@@ -56,6 +56,9 @@ struct layout {
     "number, (extract(epoch FROM time) * 1000)::bigint, (extract(epoch FROM last) * 1000)::bigint, kind, subject, " \
     "address, action, target, status, code, request_id, count"
 #define FIND_PLAYER "SELECT subject FROM audit_players WHERE id = decode($1::text, 'hex')"
+#define SET_COVERAGE "UPDATE audit_coverage SET clock = $1::bigint, spans = $2::bytea"
+/* The lock waits for a commit that the previous process has sent. */
+#define READ_COVERAGE "SELECT clock, spans FROM audit_coverage FOR UPDATE"
 /* The ranges of targets that a query reads: those with the prefix $6, or else the path $10 with what is below it. Only
  * entries from before release 0.4 have an encoded colon, so all that begin like the path are read. */
 #define TARGET_RANGES                                                                                             \
@@ -83,6 +86,8 @@ static const struct gs_pg_statement plain_statements[] = {
      "$8::bigint) ORDER BY number DESC LIMIT $7::bigint",
      0},
     {"find_player", FIND_PLAYER, 0},
+    {"set_coverage", SET_COVERAGE, 0},
+    {"read_coverage", READ_COVERAGE, 0},
     {"trim", "SELECT audit_expire($1::bigint, $2::bigint, $3::bigint)", 0},
     {NULL, NULL, 0},
 };
@@ -105,6 +110,8 @@ static const struct gs_pg_statement compact_statements[] = {
      "($5::text = '' OR subject IN ($5::text, nullif($9::text, '')))) AS found ORDER BY number DESC LIMIT $7::bigint",
      0},
     {"find_player", FIND_PLAYER, 0},
+    {"set_coverage", SET_COVERAGE, 0},
+    {"read_coverage", READ_COVERAGE, 0},
     {"trim", "SELECT audit_trim($1::bigint)::int::bigint", 0},
     {"fold", "SELECT coalesce(audit_fold($1::bigint), -1)", 0},
     {NULL, NULL, 0},
@@ -168,8 +175,21 @@ static int run(struct gs_pg_link *link, const char *name, const struct gs_pg_par
     return error;
 }
 
-static int write_transaction(struct gs_pg_link *link, uint64_t batch, struct gs_buffer *entries,
+static int write_coverage(struct postgres_engine *engine) {
+    const struct gs_audit_coverage *coverage = engine->base.coverage;
+    struct gs_pg_parameters parameters = {.count = 0};
+    if (coverage == NULL) {
+        return 0;
+    }
+    gs_pg_add_number(&parameters, coverage->clock);
+    gs_pg_add_bytes(&parameters, coverage->spans.length > 0 ? (const void *)coverage->spans.bytes : "",
+                    coverage->spans.length);
+    return run(&engine->link, "set_coverage", &parameters, NULL);
+}
+
+static int write_transaction(struct postgres_engine *engine, uint64_t batch, struct gs_buffer *entries,
                              const struct sums *sums) {
+    struct gs_pg_link *link = &engine->link;
     struct gs_pg_parameters number = {.count = 0};
     bool is_new = false;
     gs_pg_add_number(&number, batch);
@@ -186,6 +206,7 @@ static int write_transaction(struct gs_pg_link *link, uint64_t batch, struct gs_
     if (error == 0 && is_new && sums->count > 0) {
         error = run(link, "add_sums", &sums->parameters, NULL);
     }
+    error = error != 0 ? error : write_coverage(engine);
     return error == 0 ? gs_pg_link_command(link, "COMMIT") : error;
 }
 
@@ -244,7 +265,7 @@ static int write_plain(struct postgres_engine *engine, const struct gs_audit_row
         }
     }
     if (bind_sums(&sums) == 0 && entries.failed == 0) {
-        error = write_transaction(&engine->link, batch, &entries, &sums);
+        error = write_transaction(engine, batch, &entries, &sums);
         error = error != 0 ? give_up(&engine->link, error) : 0;
     }
     gs_buffer_close(&entries);
@@ -286,7 +307,7 @@ static int call(struct gs_pg_link *link, const char *name, uint64_t argument, ui
     return error;
 }
 
-/* Sums of earlier minutes are complete, unless their counts are delayed or the clock was set back. */
+/* Sums of earlier minutes are complete, unless the clock was set back. */
 static uint64_t current_minute(void) {
     return (gs_wall_ms() - FOLD_AFTER_MS) / GS_AUDIT_MINUTE_MS;
 }
@@ -318,6 +339,7 @@ static int write_compact(struct postgres_engine *engine, const struct gs_audit_r
         error = gs_audit_writer_write(&engine->writer, link, first, gs_pg_number(begun, 0, 0));
     }
     PQclear(begun);
+    error = error != 0 ? error : write_coverage(engine);
     error = error != 0 ? error : gs_pg_link_command(link, "COMMIT");
     if (error != 0) {
         gs_audit_writer_forget(&engine->writer);
@@ -379,7 +401,23 @@ static int connect(struct postgres_engine *engine) {
 static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *first, uint64_t batch) {
     struct postgres_engine *engine = engine_of(base);
     const int error = connect(engine);
-    return error != 0 || first == NULL ? error : engine->layout->write(engine, first, batch);
+    if (error != 0 || first == NULL) {
+        return error == 0 && write_coverage(engine) == 0 ? 0 : GS_ESTORE;
+    }
+    return engine->layout->write(engine, first, batch);
+}
+
+static int read_coverage(struct gs_audit_engine *base, struct gs_audit_coverage *ret_coverage) {
+    struct postgres_engine *engine = engine_of(base);
+    PGresult *rows = NULL;
+    int error = connect(engine);
+    error = error != 0 ? error : gs_pg_link_run(&engine->link, "read_coverage", &(struct gs_pg_parameters){0}, &rows);
+    if (error == 0 && PQntuples(rows) > 0) {
+        ret_coverage->clock = gs_pg_number(rows, 0, 0);
+        gs_buffer_append(&ret_coverage->spans, PQgetvalue(rows, 0, 1), (size_t)PQgetlength(rows, 0, 1));
+    }
+    PQclear(rows);
+    return error == 0 ? 0 : GS_ESTORE;
 }
 
 static int trim(struct gs_audit_engine *base, uint64_t before_ms) {
@@ -501,8 +539,13 @@ static void close_engine(struct gs_audit_engine *base) {
     free(engine);
 }
 
-static const struct gs_audit_engine_methods methods = {
-    .local = false, .write = write_rows, .trim = trim, .query = query_rows, .tend = tend, .close = close_engine};
+static const struct gs_audit_engine_methods methods = {.local = false,
+                                                       .write = write_rows,
+                                                       .read_coverage = read_coverage,
+                                                       .trim = trim,
+                                                       .query = query_rows,
+                                                       .tend = tend,
+                                                       .close = close_engine};
 
 int gs_audit_postgres_open(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
                            struct gs_problem *problem) {

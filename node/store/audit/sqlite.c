@@ -29,9 +29,12 @@ static const char *const schema =
     "CREATE UNIQUE INDEX IF NOT EXISTS audit_log_sums ON audit_log (minute, subject, kind, action, status, code) "
     "WHERE minute IS NOT NULL;"
     "CREATE INDEX IF NOT EXISTS audit_log_by_subject ON audit_log (subject, number);"
-    "CREATE INDEX IF NOT EXISTS audit_log_by_time ON audit_log (time);";
+    "CREATE INDEX IF NOT EXISTS audit_log_by_time ON audit_log (time);"
+    "CREATE TABLE IF NOT EXISTS audit_coverage (id INTEGER PRIMARY KEY, clock INTEGER NOT NULL, spans BLOB) STRICT;"
+    "INSERT OR IGNORE INTO audit_coverage VALUES "
+    "(1, CAST(round((julianday() - 2440587.5) * 86400000) AS INTEGER) << 16, NULL);";
 
-enum { BEGIN_READ, BEGIN_WRITE, COMMIT, FIND_SUM, ADD_TO_SUM, INSERT_SUM, STATEMENTS };
+enum { BEGIN_READ, BEGIN_WRITE, COMMIT, FIND_SUM, ADD_TO_SUM, INSERT_SUM, READ_COVERAGE, SET_COVERAGE, STATEMENTS };
 
 #define SAME_SUM "minute = ?1 AND subject = ?2 AND kind = ?3 AND action = ?4 AND status = ?5 AND code = ?6"
 
@@ -43,6 +46,8 @@ static const char *const texts[STATEMENTS] = {
     [ADD_TO_SUM] = "UPDATE audit_log SET count = count + ?8, last = ?9, address = ?10 WHERE number = ?7 AND " SAME_SUM,
     [INSERT_SUM] = "INSERT INTO audit_log (minute, subject, kind, action, status, code, number, count, last, address, "
                    "time, target, request_id) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, '', '')",
+    [READ_COVERAGE] = "SELECT clock, spans FROM audit_coverage",
+    [SET_COVERAGE] = "UPDATE audit_coverage SET clock = ?1, spans = ?2",
 };
 
 struct sqlite_engine {
@@ -147,10 +152,31 @@ static int end_transaction(struct sqlite_engine *engine, int result) {
     return result;
 }
 
+static int write_coverage(struct sqlite_engine *engine, const struct gs_audit_coverage *coverage) {
+    sqlite3_stmt *statement = engine->statements[SET_COVERAGE];
+    (void)sqlite3_bind_int64(statement, 1, (int64_t)coverage->clock); /* a failure shows at the step */
+    (void)sqlite3_bind_blob(statement, 2, coverage->spans.bytes, (int)coverage->spans.length, SQLITE_STATIC);
+    return run(engine, SET_COVERAGE);
+}
+
+static int read_coverage(struct gs_audit_engine *base, struct gs_audit_coverage *ret_coverage) {
+    sqlite3_stmt *statement = engine_of(base)->statements[READ_COVERAGE];
+    const int result = sqlite3_step(statement);
+    if (result == SQLITE_ROW) {
+        const void *spans = sqlite3_column_blob(statement, 1);
+        gs_buffer_append(&ret_coverage->spans, spans, (size_t)sqlite3_column_bytes(statement, 1));
+        ret_coverage->clock = (gs_hlc)sqlite3_column_int64(statement, 0);
+    }
+    (void)sqlite3_reset(statement); /* repeats the error of the step */
+    return error_of(base, result) == 0 ? 0 : GS_ESTORE;
+}
+
 /* A full disk is waited for by the region's log, not here. */
 static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *first, uint64_t batch) {
     struct sqlite_engine *engine = engine_of(base);
-    int result = run(engine, BEGIN_WRITE);
+    const char *mode = base->syncs ? "PRAGMA synchronous = FULL" : "PRAGMA synchronous = NORMAL";
+    int result = sqlite3_exec(engine->db, mode, NULL, NULL, NULL);
+    result = result == SQLITE_OK ? run(engine, BEGIN_WRITE) : result;
     (void)batch;
     for (const struct gs_audit_row *row = first; row != NULL && result == SQLITE_OK; row = row->next) {
         if (row->number > 0) {
@@ -160,7 +186,9 @@ static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *f
     }
     result = result == SQLITE_OK ? gs_audit_packs_write(&engine->packs) : result;
     result = result == SQLITE_OK ? gs_audit_blocks_write(&engine->blocks) : result;
-    return end_transaction(engine, result) == SQLITE_OK ? 0 : GS_EIO;
+    result = result == SQLITE_OK && base->coverage != NULL ? write_coverage(engine, base->coverage) : result;
+    result = end_transaction(engine, result);
+    return result == SQLITE_OK ? 0 : result == SQLITE_BUSY ? GS_ESTORE : GS_EIO;
 }
 
 /* A bounded bite, so that who adds an entry does not wait long. */
@@ -368,8 +396,13 @@ static void close_engine(struct gs_audit_engine *base) {
     free(engine);
 }
 
-static const struct gs_audit_engine_methods methods = {
-    .local = true, .write = write_rows, .trim = trim, .query = query_rows, .tend = tend, .close = close_engine};
+static const struct gs_audit_engine_methods methods = {.local = true,
+                                                       .write = write_rows,
+                                                       .read_coverage = read_coverage,
+                                                       .trim = trim,
+                                                       .query = query_rows,
+                                                       .tend = tend,
+                                                       .close = close_engine};
 
 /* A number is never used again, even after retention has removed every entry. */
 static int read_last_number(struct sqlite_engine *engine) {

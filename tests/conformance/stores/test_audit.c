@@ -154,7 +154,6 @@ static void assert_reads(struct log *log, uint64_t since_ms, const char *times, 
 static void test_sums_of_many_readers(void **state) {
     struct log log = {0};
     open_log(&log, *state, 0);
-    gs_audit_delay_counts(log.audit);
     add_reads(&log, T0, "10.0.0.1");
     add_reads(&log, T0 + 1, "10.0.0.1");
     assert_reads(&log, T0, "00:00:00.000Z\",\"lastTime\":\"2026-01-01T00:00:00.001Z", READ_MEMBERS("10.0.0.1", "2"));
@@ -187,7 +186,7 @@ static void wait_for_number(sqlite3 *db, const char *sql, int number) {
 }
 
 /* Returns the number of updates that are stored no later than a write that follows the repeated reads. */
-static int count_early_updates(bool delays_counts) {
+static int count_early_updates(void) {
     struct log log = {0};
     sqlite3 *db = NULL;
     open_log(&log, "sqlite", 0);
@@ -202,73 +201,20 @@ static int count_early_updates(bool delays_counts) {
                      NULL, NULL, NULL),
         SQLITE_OK);
     open_log(&log, "sqlite", 0);
-    if (delays_counts) {
-        gs_audit_delay_counts(log.audit);
-    }
     add_reads(&log, T0, "10.0.0.1");
     wait_for_number(db, "SELECT coalesce(max(number), 0) FROM audit_log", READERS);
     add_reads(&log, T0 + 1, "10.0.0.1");
     add(&log, GS_AUDIT_WRITE, T0 + 2, "ada", "/y");
     wait_for_number(db, "SELECT count(*) FROM audit_packs", 1);
     const int early = select_number(db, "SELECT early FROM updates");
-    if (delays_counts) {
-        wait_for_number(db, "SELECT total >= early + 1000 FROM updates", 1); /* without a query or further entries */
-    }
     assert_int_equal(sqlite3_close(db), SQLITE_OK);
     close_log(&log);
     return early;
 }
 
-static void test_repeated_reads_are_stored_at_once_by_default(void **state) {
+static void test_repeated_reads_are_stored_at_once(void **state) {
     (void)state;
-    assert_int_equal(count_early_updates(false), READERS);
-}
-
-static void test_delayed_counts_are_stored_gradually(void **state) {
-    (void)state;
-    assert_in_range(count_early_updates(true), 0, READERS * 3 / 4);
-}
-
-/* A second audit log on the same database sees only what the first has stored. */
-static void wait_for_writes(struct log *observer, uint32_t count) {
-    for (int i = 0; ask(observer, (struct gs_audit_query){.kind = -1, .subject = text("ada")}) < count; i++) {
-        assert_true(i < 2000);
-        (void)nanosleep(&(struct timespec){.tv_nsec = 50 * 1000 * 1000}, NULL);
-    }
-}
-
-struct total {
-    struct gs_audit_scan scan;
-    uint64_t reads;
-};
-
-static int add_count(struct gs_audit_scan *scan, const struct gs_audit_row *row) {
-    ((struct total *)scan)->reads += row->summed ? row->count : 0;
-    return 0;
-}
-
-static uint64_t count_stored_reads(const struct log *log) {
-    struct total total = {.scan.visit = add_count};
-    assert_int_equal(gs_audit_postgres_scan(log->store->url, NULL, &total.scan), 0);
-    return total.reads;
-}
-
-static void test_postgres_delays_counts(void **state) {
-    struct log log = {0};
-    (void)state;
-    open_log(&log, "postgres", 0);
-    struct log observer = {.store = log.store};
-    open_log(&observer, "postgres", 0);
-    gs_audit_delay_counts(log.audit);
-    for (uint32_t round = 1; round <= 2; round++) {
-        add_reads(&log, T0, "10.0.0.1");
-    }
-    add(&log, GS_AUDIT_WRITE, T0, "ada", "/y");
-    wait_for_writes(&observer, 1);
-    assert_in_range(count_stored_reads(&log), READERS, 2 * READERS - 1);
-    gs_audit_close(log.audit);
-    assert_int_equal(count_stored_reads(&log), 2 * READERS);
-    close_log(&observer);
+    assert_int_equal(count_early_updates(), READERS);
 }
 
 static void test_reasons(void **state) {
@@ -647,10 +593,8 @@ int main(void) {
         ON_EACH(test_entries, NULL, NULL),
         ON_EACH(test_sums, NULL, NULL),
         cmocka_unit_test_prestate(test_sums_of_many_readers, "sqlite"),
-        cmocka_unit_test(test_repeated_reads_are_stored_at_once_by_default),
-        cmocka_unit_test(test_delayed_counts_are_stored_gradually),
+        cmocka_unit_test(test_repeated_reads_are_stored_at_once),
         cmocka_unit_test(test_a_sum_is_found_by_its_last_read),
-        cmocka_unit_test(test_postgres_delays_counts),
         ON_EACH(test_reasons, NULL, NULL),
         ON_EACH(test_traceparents, NULL, NULL),
         ON_EACH(test_questions, NULL, NULL),
