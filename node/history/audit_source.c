@@ -133,8 +133,8 @@ static bool is_open(struct gs_audit_source *base) {
     return gs_history_pool_is_attached(((struct gs_log_audit_source *)base)->pool);
 }
 
-static void hold(struct gs_audit_source *base, bool holds) {
-    gs_history_hold_all(((struct gs_log_audit_source *)base)->pool, holds);
+static void hold(struct gs_audit_source *base, gs_hlc clock) {
+    gs_history_hold_unaudited(((struct gs_log_audit_source *)base)->pool, clock);
 }
 
 void gs_log_audit_source_init(struct gs_log_audit_source *source, struct gs_history_pool *pool,

@@ -42,7 +42,8 @@ struct gs_history_pool {
     struct gs_breaker breaker;
     void (*hurry)(void *context);
     void *hurry_context;
-    atomic_bool met_damage, met_index_damage, holds_all;
+    atomic_bool met_damage, met_index_damage;
+    _Atomic gs_hlc unaudited;
     struct gs_erased *erased; /* owned */
 };
 
@@ -425,8 +426,8 @@ void gs_history_drop_holds(struct gs_history_pool *pool) {
     pool->hold_drops++;
 }
 
-void gs_history_hold_all(struct gs_history_pool *pool, bool holds) {
-    pool->holds_all = holds;
+void gs_history_hold_unaudited(struct gs_history_pool *pool, gs_hlc clock) {
+    pool->unaudited = clock;
 }
 
 bool gs_history_pool_is_attached(struct gs_history_pool *pool) {
@@ -441,7 +442,8 @@ void gs_history_limit_truncation(struct gs_history_pool *pool, struct gs_truncat
     if (pool->holds.length > 0 && pool->holds_epoch == gs_history_holds_epoch(pool)) {
         gs_buffer_append(&truncation->holds, pool->holds.bytes, pool->holds.length);
     }
-    if (truncation->holds.length == 0 || pool->holds_all) {
+    truncation->unaudited = pool->unaudited;
+    if (truncation->holds.length == 0) { /* also if the copy has failed */
         truncation->low = 0;
     }
     pthread_mutex_unlock(&pool->lock);

@@ -81,8 +81,8 @@ uint64_t gs_history_holds_epoch(struct gs_history_pool *pool);
 /* Takes `holds`, an array of struct gs_truncation_hold, and leaves the buffer empty. An empty array counts as unset. */
 void gs_history_set_holds(struct gs_history_pool *pool, uint64_t epoch, struct gs_buffer *holds);
 void gs_history_drop_holds(struct gs_history_pool *pool);
-/* While this is set, retention removes nothing, because the audit log may have to derive entries. */
-void gs_history_hold_all(struct gs_history_pool *pool, bool holds);
+/* Retention keeps the events from this timestamp on, because they may lack audit entries. 0 ends that. */
+void gs_history_hold_unaudited(struct gs_history_pool *pool, gs_hlc clock);
 void gs_history_limit_truncation(struct gs_history_pool *pool, struct gs_truncation *truncation);
 
 /* A borrower has met damage (GS_ECORRUPT). */

@@ -7,7 +7,7 @@
  *   - the states that take its place are no newer than the rewind point (rewind_point.h), where a suspension is
  * possible;
  *   - no verdict that is still to come needs it (rules/judging.h);
- *   - no subscription of this region still needs it (node/history/pool.h);
+ *   - neither a subscription of this region nor its audit log still needs it (node/history/pool.h);
  *   - all of its events are past the period for which their types are to be remembered (retention.h).
  * No record goes while an origin is forked: its history may have to be built again. Batches in quarantine, and those
  * that wait, are not in the log.
@@ -40,6 +40,7 @@ struct gs_truncation {
     uint64_t low;                         /* nor anything after this position */
     struct gs_buffer holds;               /* owned; an array of struct gs_truncation_hold */
     uint64_t rewind_position;             /* no state after this position may take the place of events; 0: any may */
+    gs_hlc unaudited;                     /* unless 0, no event from this timestamp on may go */
     uint64_t now_ms;                      /* wall clock */
     uint32_t turn;                        /* counts steps, so that every type gets its turn */
     struct gs_shard scope;                /* aggregates that are foreign to it need no states */

@@ -339,6 +339,9 @@ static int read_coverage(struct gs_audit *audit, bool is_active) {
     const int error = audit->engine->methods->read_coverage(audit->engine, &audit->stored);
     gs_job_health_report(GS_JOB_ID_AUDIT, error, audit->engine->reason);
     audit->has_coverage = error == 0;
+    if (audit->source != NULL) { /* the next write may wait for a lock */
+        audit->source->hold(audit->source, audit->stored.clock + 1);
+    }
     return error;
 }
 
@@ -409,7 +412,7 @@ static void step(void *context) {
     const bool away = audit->away;
     const bool is_behind = audit->source != NULL && has_gap(audit);
     if (audit->source != NULL) {
-        audit->source->hold(audit->source, away || is_behind);
+        audit->source->hold(audit->source, away || is_behind ? audit->stored.clock + 1 : 0);
     }
     uint64_t now = gs_removal_clock_ms();
     bool has_work = !away && audit->engine->methods->tend != NULL && audit->engine->methods->tend(audit->engine);
@@ -484,7 +487,7 @@ void gs_audit_set_source(struct gs_audit *audit, struct gs_audit_source *source)
         pthread_mutex_lock(&audit->writing);
         audit->source = source;
         if (source != NULL) {
-            source->hold(source, true);
+            source->hold(source, 1);
         }
         pthread_mutex_unlock(&audit->writing);
     }

@@ -108,7 +108,7 @@ struct gs_audit_source {
     bool (*is_open)(struct gs_audit_source *source); /* false in a standby, which must not use the coverage */
     /* Does a bounded part of the work, and calls gs_audit_add_derived for each entry. */
     void (*derive)(struct gs_audit_source *source, struct gs_audit_gap *gap);
-    void (*hold)(struct gs_audit_source *source, bool holds); /* whether retention must keep all events */
+    void (*hold)(struct gs_audit_source *source, gs_hlc clock); /* keeps the events from `clock` on; 0: none */
 };
 
 /* Borrows the source until a call with NULL. Set it before the first request begins. `audit` may be NULL. */

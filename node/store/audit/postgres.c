@@ -57,8 +57,6 @@ struct layout {
     "address, action, target, status, code, request_id, count"
 #define FIND_PLAYER "SELECT subject FROM audit_players WHERE id = decode($1::text, 'hex')"
 #define SET_COVERAGE "UPDATE audit_coverage SET clock = $1::bigint, spans = $2::bytea"
-/* The lock waits for a commit that the previous process has sent. */
-#define READ_COVERAGE "SELECT clock, spans FROM audit_coverage FOR UPDATE"
 /* The ranges of targets that a query reads: those with the prefix $6, or else the path $10 with what is below it. Only
  * entries from before release 0.4 have an encoded colon, so all that begin like the path are read. */
 #define TARGET_RANGES                                                                                             \
@@ -87,7 +85,6 @@ static const struct gs_pg_statement plain_statements[] = {
      0},
     {"find_player", FIND_PLAYER, 0},
     {"set_coverage", SET_COVERAGE, 0},
-    {"read_coverage", READ_COVERAGE, 0},
     {"trim", "SELECT audit_expire($1::bigint, $2::bigint, $3::bigint)", 0},
     {NULL, NULL, 0},
 };
@@ -111,7 +108,6 @@ static const struct gs_pg_statement compact_statements[] = {
      0},
     {"find_player", FIND_PLAYER, 0},
     {"set_coverage", SET_COVERAGE, 0},
-    {"read_coverage", READ_COVERAGE, 0},
     {"trim", "SELECT audit_trim($1::bigint)::int::bigint", 0},
     {"fold", "SELECT coalesce(audit_fold($1::bigint), -1)", 0},
     {NULL, NULL, 0},
@@ -407,16 +403,21 @@ static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *f
     return engine->layout->write(engine, first, batch);
 }
 
+/* It has a connection of its own, because `connect` fails while the tables of entries are locked. */
 static int read_coverage(struct gs_audit_engine *base, struct gs_audit_coverage *ret_coverage) {
-    struct postgres_engine *engine = engine_of(base);
+    struct gs_pg_link link = {.is_derived = true, .fails_fast = base->fails_fast};
     PGresult *rows = NULL;
-    int error = connect(engine);
-    error = error != 0 ? error : gs_pg_link_run(&engine->link, "read_coverage", &(struct gs_pg_parameters){0}, &rows);
+    int error = gs_pg_link_open(&link, engine_of(base)->url, "globalstate audit");
+    error = error != 0 ? error : gs_pg_session_check(&link);
+    error = error != 0 ? error : gs_pg_link_prepare(&link, "", "SELECT clock, spans FROM audit_coverage");
+    error = error != 0 ? error : gs_pg_link_run(&link, "", &(struct gs_pg_parameters){0}, &rows);
     if (error == 0 && PQntuples(rows) > 0) {
         ret_coverage->clock = gs_pg_number(rows, 0, 0);
         gs_buffer_append(&ret_coverage->spans, PQgetvalue(rows, 0, 1), (size_t)PQgetlength(rows, 0, 1));
     }
     PQclear(rows);
+    gs_pg_link_close(&link);
+    base->reason = "the table audit_coverage cannot be read";
     return error == 0 ? 0 : GS_ESTORE;
 }
 

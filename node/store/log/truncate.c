@@ -131,7 +131,8 @@ static bool may_pass(const struct step *step, uint64_t position, const struct gs
     bool old = written_ms < truncation->now_ms && truncation->now_ms - written_ms >= step->ms;
     bool same = stable != NULL &&
                 (stable->seq > last || (stable->seq == last && memcmp(&stable->hash, &head->hash, GS_HASH_SIZE) == 0));
-    return old && same && position <= step->limit && position <= step->engine->indexed;
+    bool is_audited = truncation->unaudited == 0 || head->clock_last < truncation->unaudited;
+    return old && same && is_audited && position <= step->limit && position <= step->engine->indexed;
 }
 
 /* The base moves on to the record, which was the first one after it. */

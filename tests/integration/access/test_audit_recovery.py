@@ -7,6 +7,7 @@ import contextlib
 import sqlite3
 import sys
 import threading
+import time
 import unittest
 from pathlib import Path
 
@@ -133,6 +134,20 @@ class OnPostgres(OnSqlite):
 
     def locked(self):
         return self.server.transaction("LOCK TABLE audit_log", self.database)
+
+    def test_retention_keeps_events_until_they_have_entries(self):
+        node = self.node
+        node.write("old/a", GAIN)
+        self.assert_once("old", ["a"])
+        with self.locked():
+            node.write("wallet/a", GAIN)
+            node.kill()
+            node.extra["GS_RETENTION"] = "*=1s"
+            time.sleep(1)  # both events are due at the start
+            node.start()
+            wait_for("retention", lambda: node.call("GET", "/events/old/a").json.get("gone"), 90, every=0.3)
+            self.assertEqual(len(succeed(node.call("GET", "/events/wallet/a")).json["events"]), 1)
+        self.assert_once("wallet", ["a"])
 
     def test_a_takeover(self):
         standby = add_process(self.node, "b")

@@ -111,7 +111,7 @@ class OneRegion(Case):
         fixed = {"fields": {"/quests/*": {"type": "register", "immutable": True}}}
         cases = [(gain, earn, earn, None), (gain, earn, spend, "maxGain"), (steps, begin, end, "transitions"),
                  (steps, begin, earn, None), (fixed, earn, begin, "immutable"),
-                 ({"fields": {}, "check": "function check() return true end"}, earn, earn, "check")]
+                 ({"fields": {}, "check": "function check() end"}, earn, earn, "check")]
         for number, (schema, first, second, rule) in enumerate(cases):
             kind = f"steps{number}"
             self.ok("PUT", "/schema/" + kind, schema)
