@@ -40,7 +40,8 @@ void gs_aggregate_erase(struct gs_aggregate *aggregate) {
     gs_parts_drop(aggregate);
     gs_dot_map_close(&aggregate->root, &aggregate->memory);
     if (aggregate->missed) {
-        gs_dot_map_close(aggregate->missed, &aggregate->memory);
+        gs_dot_map_close(&aggregate->missed->removes, &aggregate->memory);
+        gs_dot_map_close(&aggregate->missed->restored, &aggregate->memory);
         gs_memory_free(&aggregate->memory, aggregate->missed, sizeof(*aggregate->missed));
     }
     gs_packing_close(aggregate);

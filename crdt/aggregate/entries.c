@@ -246,7 +246,9 @@ static bool seek(const struct collection *collection, int type, struct gs_slice 
     if (collection->is_backward) {
         const bool is_valid =
             is_sequence(collection) && collection->entries->seek_back(collection->store, key, ret_place);
-        *ret_place = *ret_place < collection->total ? collection->total - *ret_place : 0;
+        if (is_valid) {
+            *ret_place = *ret_place < collection->total ? collection->total - *ret_place : 0;
+        }
         return is_valid;
     }
     if (collection->entries) {
@@ -280,7 +282,8 @@ static bool seek_merged(const struct collection *collection, int type, struct gs
     return is_valid;
 }
 
-/* Sets the order of the collection, and finds the first place that the request asks for. 0 or GS_EINVAL. */
+/* Sets the order of the collection, and finds the first place that the request asks for. Returns 0,
+ * GS_EINVAL or GS_EGONE. */
 static int find_start(struct collection *collection, const struct gs_entries_wanted *wanted, uint64_t *ret_place,
                       struct gs_problem *problem) {
     uint8_t bytes[CURSOR_BYTES_MAX];
@@ -302,6 +305,10 @@ static int find_start(struct collection *collection, const struct gs_entries_wan
     collection->is_backward = is_valid && (bytes[0] & BACKWARD);
     is_ascending = type == GS_TYPE_LIST || type == GS_TYPE_LOG ? !collection->is_backward : is_ascending;
     if (!is_valid || !seek_merged(collection, type, gs_slice_make(bytes + 1, length - 1), &place)) {
+        if (type == GS_TYPE_LIST && place == GS_PLACE_GONE) {
+            return gs_problem_set(problem, GS_EGONE, "cursor",
+                                  "names an element whose place this region does not have: read the list again");
+        }
         return gs_problem_set(problem, GS_EINVAL, "cursor",
                               "is not a cursor of this collection: send the \"cursor\" of the previous page unchanged");
     }

@@ -7,13 +7,19 @@
 #include <globalstate/aggregate.h>
 
 /* Invariants between calls: every dot below `root` is in `context`; no field holds nothing. */
+/* What a base state lacks of the later events. */
+struct gs_missed {
+    struct gs_dot_map removes;  /* of remove-wins sets (purge.c) */
+    struct gs_dot_map restored; /* the paths that rollbacks have written, as empty maps (prepare_base.c) */
+};
+
 struct gs_aggregate {
     struct gs_memory memory; /* `used` counts the aggregate itself too */
     struct gs_context context;
     struct gs_dot_map root;
     struct gs_parts *parts;     /* owned; NULL: it has none (crdt/parts) */
     struct gs_packing *packing; /* owned; NULL: it is in no packer (crdt/packed) */
-    struct gs_dot_map *missed;  /* owned; of a base state, the removes that it lacks (purge.c); or NULL */
+    struct gs_missed *missed;   /* owned; NULL unless it is a base state */
     bool may_have_garbage;      /* false: gs_aggregate_compact_parts would remove nothing */
     bool is_erased;             /* then `context` and `root` are empty */
 };

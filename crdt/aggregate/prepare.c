@@ -6,8 +6,10 @@
 #include "crdt/packed/pages.h"
 #include "crdt/types/bounded_counter.h"
 #include "crdt/types/release.h"
+#include "crdt/types/sketch.h"
 #include "crdt/types/type.h"
 
+#include <globalstate/attempts.h>
 #include <globalstate/json.h>
 #include <globalstate/once.h>
 #include <globalstate/traits.h>
@@ -231,8 +233,6 @@ static gs_hlc find_reached(const struct gs_preparing *preparing, const struct gs
     return op->position > 0 && !preparing->now ? op->position : preparing->stamp->clock;
 }
 
-enum { ATTEMPT_BYTES_MAX = 1024 }; /* of the value, which no rule of a schema limits */
-
 static int add_attempt(struct gs_preparing *preparing, struct gs_change change) {
     if (gs_arena_grow(preparing->arena, &preparing->attempts, preparing->attempt_count, &preparing->attempt_capacity, 1,
                       sizeof(change)) != 0) {
@@ -248,11 +248,14 @@ static int add_attempt(struct gs_preparing *preparing, struct gs_change change) 
 /* Records a change that has no effect, if `op` is the client's own and not one that another op was expanded into. */
 static int record_attempt(struct gs_preparing *preparing, const struct gs_op *op, struct gs_change *change) {
     if (!preparing->stamp->records_attempts || !preparing->ops || op != &preparing->ops[preparing->number] ||
-        !gs_op_may_be_attempt((int)change->kind) || !gs_name_valid(change->member) ||
-        change->value.length > ATTEMPT_BYTES_MAX) {
+        !gs_op_may_be_attempt((int)change->kind) || !gs_name_valid(change->member)) {
         return 0;
     }
-    return add_attempt(preparing, *change);
+    if (change->kind == GS_OP_OBSERVE && change->value.length > GS_ATTEMPT_BYTES_MAX) {
+        change->value = gs_observation_write(gs_observation_read(change->value), preparing->arena);
+        return change->value.bytes ? add_attempt(preparing, *change) : GS_ENOMEM;
+    }
+    return change->value.length > GS_ATTEMPT_BYTES_MAX ? 0 : add_attempt(preparing, *change);
 }
 
 /* A schema checks only the winner, which bounds the other values on one side. This checks the opposite limit. */
@@ -873,6 +876,7 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
         error = is_restricted ? gs_preparing_check_named(&preparing, &ops[i]) : 0;
         error = error != 0 ? error : resolve_within_limit(&preparing, &ops[i]);
     }
+    error = error == 0 && stamp->base ? gs_preparing_check_restored(&preparing, aggregate) : error;
     error = error == 0 && stamp->base ? gs_preparing_keep_emptied(&preparing, aggregate) : error;
     if (is_restricted) {
         gs_preparing_show_name(&preparing);

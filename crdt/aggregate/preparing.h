@@ -89,6 +89,9 @@ int gs_preparing_resolve_now(struct gs_preparing *preparing, const struct gs_op 
 int gs_preparing_check_entries(struct gs_preparing *preparing, const struct gs_op *op, const struct gs_field *seen,
                                const struct gs_change *change);
 int gs_preparing_check_unset(struct gs_preparing *preparing, const struct gs_path *path);
+/* After all ops, returns GS_ETYPE if a removal misses what a rollback has restored since the base, or 0 or GS_ENOMEM.
+ */
+int gs_preparing_check_restored(struct gs_preparing *preparing, const struct gs_aggregate *aggregate);
 /* Creates the empty collections and maps of a document with a base that would be absent after the changes so far. */
 int gs_preparing_keep_emptied(struct gs_preparing *preparing, const struct gs_aggregate *aggregate);
 /* Takes out of the finished changes what a base version made them do to a season that has ended in `root`. That has no

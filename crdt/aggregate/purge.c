@@ -143,11 +143,11 @@ int gs_aggregate_add_purges(const struct gs_aggregate *aggregate, struct gs_aren
 static void drop_missed(struct gs_aggregate *base, const struct gs_path *path) {
     static const int types[] = {GS_TYPE_MAP, GS_TYPE_SET_RW};
     if (path->depth == 0) {
-        gs_dot_map_close(base->missed, &base->memory);
-        *base->missed = (struct gs_dot_map){0};
+        gs_dot_map_close(&base->missed->removes, &base->memory);
+        base->missed->removes = (struct gs_dot_map){0};
         return;
     }
-    struct gs_dot_map *parent = (struct gs_dot_map *)gs_dot_map_parent(base->missed, path);
+    struct gs_dot_map *parent = (struct gs_dot_map *)gs_dot_map_parent(&base->missed->removes, path);
     for (size_t i = 0; parent != NULL && i < sizeof types / sizeof *types; i++) {
         struct gs_field *field = gs_dot_map_find(parent, path->names[path->depth - 1], types[i]);
         if (field != NULL) {
@@ -167,7 +167,7 @@ int gs_aggregate_note_missed(struct gs_aggregate *base, const struct gs_delta *d
             const struct gs_applying applying = {
                 .memory = &base->memory, .dot = {delta->origin, {delta->seq, change->index}}, .change = change};
             base->missed = base->missed != NULL ? base->missed : gs_memory_zalloc(&base->memory, sizeof *base->missed);
-            error = base->missed != NULL ? gs_dot_map_apply(base->missed, &applying) : GS_ENOMEM;
+            error = base->missed != NULL ? gs_dot_map_apply(&base->missed->removes, &applying) : GS_ENOMEM;
         }
     }
     return error;
@@ -188,7 +188,8 @@ int gs_preparing_follow_purges(struct gs_preparing *preparing, const struct gs_c
     struct gs_change *changes = preparing->changes;
     uint32_t count = 0;
     for (uint32_t i = 0; i < preparing->count; i++) {
-        const bool is_defeated = changes[i].kind == GS_OP_ADD_RW && mentions(stamp->base->missed, &changes[i]) &&
+        const bool is_defeated = changes[i].kind == GS_OP_ADD_RW && stamp->base->missed != NULL &&
+                                 mentions(&stamp->base->missed->removes, &changes[i]) &&
                                  !mentions(preparing->root, &changes[i]);
         changes[count] = changes[i];
         count += !is_defeated;

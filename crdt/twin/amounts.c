@@ -227,6 +227,9 @@ void gs_rerun_give_fields(struct gs_rerun *run) {
         if (gs_schema_gives(declared) && gs_dot_map_shown_at(&run->state->root, &declared->path) == NULL &&
             find_bounded(run->real, &declared->path) != NULL) {
             create_declared(run, &declared->path, declared);
+            if (run->event->may_have_base && !is_present(find_bounded(run->real, &declared->path))) {
+                gs_twin_doubt(run->twin, &declared->path, "older_base"); /* a base gets no starting values */
+            }
         }
     }
 }

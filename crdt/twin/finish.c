@@ -1,6 +1,11 @@
 /* Computes the operations that lead from the real state to its twin. */
 #include "crdt/aggregate/inverse.h"
+#include "crdt/dots/root.h"
 #include "crdt/twin/impl.h"
+#include "crdt/types/elements.h"
+
+#include <globalstate/attempts.h>
+#include <globalstate/traits.h>
 
 static struct gs_memory *const libc = NULL;
 
@@ -66,6 +71,44 @@ static int invert_counter(void *context, const union gs_store *now, bool alive, 
     return error;
 }
 
+/* True if the field stays when it is emptied. */
+static bool is_created(const struct gs_field *field) {
+    return field->type == GS_TYPE_MAP ? field->store.map->presence.count > 0 : field->presence != NULL;
+}
+
+static bool has_restored_long_element(const struct gs_field *set, const struct gs_field *real) {
+    struct gs_ordered_cursor cursor = {.ordered = &set->store.elements};
+    bool any = false;
+    for (const struct gs_element *element; !any && (element = gs_ordered_next(&cursor)) != NULL;) {
+        any = element->length > GS_ATTEMPT_BYTES_MAX &&
+              (real == NULL || gs_elements_find(&real->store.elements, gs_element_value(element)) == NULL);
+    }
+    return any;
+}
+
+/* Records the fields below the first `depth` names that no operation can give the twin's exact state, or in which a
+ * later event may have had an attempt that the history lacks. */
+static void doubt_fields(struct gs_twin *twin, const struct gs_dot_map *map, const struct gs_aggregate *now,
+                         struct gs_slice *names, uint32_t depth) {
+    const struct gs_path path = {depth + 1, names};
+    for (const struct gs_field *f = NULL; (f = gs_level_next_shown(map, f, depth)) != NULL;) {
+        names[depth] = gs_field_name(f);
+        if (!gs_twin_is_touched(twin, names[0])) {
+            continue;
+        }
+        const struct gs_field *real = gs_dot_map_field_at(&now->root, &path, f->type);
+        if (f->type == GS_TYPE_SET && twin->has_rerun && has_restored_long_element(f, real)) {
+            gs_twin_doubt(twin, &path, "long_value");
+        }
+        if (real != NULL && gs_type_has(f->type, GS_TRAIT_COLLECTION) && !is_created(f) && is_created(real)) {
+            gs_twin_doubt(twin, &path, "creation_kept");
+        }
+        if (f->type == GS_TYPE_MAP && path.depth < GS_PATH_DEPTH_MAX) {
+            doubt_fields(twin, f->store.map, now, names, depth + 1);
+        }
+    }
+}
+
 static bool may_differ(void *twin, struct gs_slice name) {
     return gs_twin_is_touched(twin, name);
 }
@@ -81,6 +124,12 @@ int gs_twin_finish(struct gs_twin *twin, const struct gs_aggregate *now, struct 
     }
     struct gs_twin_entry last = {.delta = &(struct gs_delta){.seq = 1}};
     struct gs_rerun run = {.twin = twin, .entry = &last, .state = twin->merged, .real = &now->root};
+    struct gs_slice names[GS_PATH_DEPTH_MAX];
+    doubt_fields(twin, &twin->merged->root, now, names, 0);
+    if (gs_root_is_alive(&twin->merged->root) && twin->merged->root.presence.count == 0 &&
+        now->root.presence.count > 0) {
+        gs_twin_doubt(twin, &(struct gs_path){0}, "creation_kept");
+    }
     list_increments(twin);
     const bool is_settled = gs_twin_check(twin, gs_rerun_settle_rights(&run, problem));
     twin->is_all_touched |= !gs_aggregate_exists(now); /* `now` may predict a deletion that is not among the events */

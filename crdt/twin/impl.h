@@ -10,6 +10,8 @@
 
 #include <globalstate/twin.h>
 
+enum { FIRST_SPARE_INDEX = INT32_MAX }; /* of the changes that have no dot in the real history */
+
 /* A change in the twin. `origin` is its event's, except in an adjustment of a bounded counter. */
 struct gs_twin_step {
     gs_origin origin;
@@ -56,6 +58,7 @@ struct gs_twin {
     struct gs_ordered places;  /* of struct gs_uncertainty */
     bool is_all_touched;
     bool has_concurrency;
+    bool has_rerun; /* the writer of a remaining event had applied an omitted one */
     struct gs_uncertainty doubts[GS_UNCERTAINTIES_MAX];
     uint32_t doubt_count;
 };
@@ -82,6 +85,8 @@ void gs_twin_touch(struct gs_twin *twin, const struct gs_change *change);
 bool gs_twin_is_touched(const struct gs_twin *twin, struct gs_slice name);
 /* True if the writer had applied an omitted event. */
 bool gs_twin_is_affected(const struct gs_twin *twin, const struct gs_twin_event *event);
+/* The twin as the writer of the next event had it. It is borrowed until the next call. NULL after a failure. */
+const struct gs_aggregate *gs_twin_view(struct gs_twin *twin, const struct gs_twin_event *event);
 void gs_twin_apply(struct gs_twin *twin, struct gs_aggregate *state, const struct gs_delta *delta,
                    const gs_origin *origin, const struct gs_change *change);
 /* Adds a copy of `change` to the event, and applies it. A NULL `origin` is the writer. */

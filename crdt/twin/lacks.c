@@ -16,7 +16,7 @@
 
 struct search {
     struct gs_twin *twin;
-    const struct gs_twin *reference;
+    struct gs_twin *reference;
     const struct gs_twin_question *question;
     struct gs_arena *arena;
     struct gs_lack *lack;
@@ -32,9 +32,13 @@ static bool report(struct search *search, enum gs_lack_kind kind, const struct g
     return true;
 }
 
-static const struct gs_field *find_alive(const struct gs_twin *twin, const struct gs_path *path, int type) {
-    const struct gs_field *field = gs_dot_map_field_at(&twin->merged->root, path, type);
+static const struct gs_field *find_alive_in(const struct gs_aggregate *state, const struct gs_path *path, int type) {
+    const struct gs_field *field = gs_dot_map_field_at(&state->root, path, type);
     return field != NULL && gs_field_is_alive(field) ? field : NULL;
+}
+
+static const struct gs_field *find_alive(const struct gs_twin *twin, const struct gs_path *path, int type) {
+    return find_alive_in(twin->merged, path, type);
 }
 
 /* True if a dot is that of an event which only the reference has. */
@@ -263,15 +267,35 @@ static bool passes_limit(gs_wide amount, struct gs_slice limit, int direction) {
     return passes;
 }
 
-/* True if adding `by` takes the counter of `change` beyond a bound, or further beyond it. */
-static bool breaks_bound(const struct gs_twin *twin, const struct gs_schema_field *rule, const struct gs_change *change,
-                         gs_wide by) {
+/* The amount to which `change` adds. */
+static gs_wide read_start(const struct gs_aggregate *state, const struct gs_schema_field *rule,
+                          const struct gs_change *change) {
     const int type = gs_change_type(change);
     const bool is_bounded = type == GS_TYPE_BOUNDED_COUNTER;
     const gs_wide initial = !is_bounded ? 0 : rule != NULL && (int)rule->type == type ? rule->initial : change->bound;
-    const gs_wide after = read_amount(find_alive(twin, &change->path, type), initial) + by;
+    return read_amount(find_alive_in(state, &change->path, type), initial);
+}
+
+/* True if adding `by` takes the counter of `change` beyond a bound, or further beyond it. */
+static bool breaks_bound(const struct gs_aggregate *state, const struct gs_schema_field *rule,
+                         const struct gs_change *change, gs_wide by) {
+    const bool is_bounded = gs_change_type(change) == GS_TYPE_BOUNDED_COUNTER;
+    const gs_wide after = read_start(state, rule, change) + by;
     return by < 0 ? (is_bounded && after < change->bound) || (rule != NULL && passes_limit(after, rule->min, -1))
                   : by > 0 && rule != NULL && passes_limit(after, rule->max, 1);
+}
+
+/* Concurrent writes can together break a bound in the reference too. The event then lacks an amount if it kept the
+ * bound as its writer saw the reference, and the omitted events had left it more room. */
+static bool lacks_shared_amount(struct search *search, const struct gs_schema_field *rule,
+                                const struct gs_change *change, gs_wide by) {
+    const struct gs_aggregate *own = gs_twin_view(search->twin, &search->question->event);
+    const struct gs_aggregate *other = gs_twin_view(search->reference, &search->question->event);
+    if (own == NULL || other == NULL || breaks_bound(other, rule, change, by)) {
+        return false;
+    }
+    const gs_wide gain = read_start(other, rule, change) - read_start(own, rule, change);
+    return by < 0 ? gain > 0 : gain < 0;
 }
 
 static bool is_removed(const struct gs_delta *delta, const struct gs_path *path) {
@@ -301,8 +325,10 @@ static bool lacks_amount(struct search *search, struct gs_change *changes, uint3
             by += end->once != NULL ? gs_once_effect(end->once) : end->by;
         }
         const struct gs_schema_field *rule = gs_schema_find(search->question->schema, &first->path);
-        if (breaks_bound(search->twin, rule, first, by) && !breaks_bound(search->reference, rule, first, by) &&
-            !is_removed(search->question->event.delta, &first->path)) {
+        if (breaks_bound(search->twin->merged, rule, first, by) &&
+            !is_removed(search->question->event.delta, &first->path) &&
+            (!breaks_bound(search->reference->merged, rule, first, by) ||
+             lacks_shared_amount(search, rule, first, by))) {
             return report(search, GS_LACK_BOUND, &first->path);
         }
     }
@@ -327,13 +353,14 @@ static bool may_lack_room(const struct search *search, const struct gs_path *pat
     return any;
 }
 
-/* Lets a removal name the dots that `twin` has, because an omitted event may have written the same member again. */
-static struct gs_change adapt_removal(struct search *search, const struct gs_twin *twin, struct gs_change change) {
+/* Lets a removal name the dots that `state` has, because an omitted event may have written the same member again. */
+static struct gs_change adapt_removal(struct search *search, const struct gs_aggregate *state,
+                                      struct gs_change change) {
     const int type = gs_change_type(&change);
-    const struct gs_field *set = change.kind == GS_OP_REMOVE ? find_alive(twin, &change.path, type) : NULL;
+    const struct gs_field *set = change.kind == GS_OP_REMOVE ? find_alive_in(state, &change.path, type) : NULL;
     struct gs_change adapted = change;
     if (change.kind == GS_OP_UNSET) {
-        adapted = gs_twin_collect(search->twin, &twin->merged->root, &change.path, 0);
+        adapted = gs_twin_collect(search->twin, &state->root, &change.path, 0);
         adapted.index = change.index;
     } else if (set != NULL) {
         const struct gs_op op = {.kind = change.kind, .path = change.path, .value = change.value};
@@ -344,31 +371,44 @@ static struct gs_change adapt_removal(struct search *search, const struct gs_twi
     return change.kind == GS_OP_UNSET && adapted.cleared_count == 0 ? change : adapted;
 }
 
-static int judge_sizes(struct search *search, const struct gs_twin *twin, struct gs_delta delta,
-                       struct gs_violations *violations) {
-    struct gs_change *changes = gs_arena_alloc(violations->arena, delta.count * sizeof *changes);
+/* Returns the rules that `delta` breaks in `state`, which is NULL after a failure. */
+static struct gs_violations judge_sizes(struct search *search, const struct gs_aggregate *state, struct gs_delta delta,
+                                        struct gs_arena *scratch) {
+    struct gs_violations violations = {.arena = scratch};
+    struct gs_change *changes = state != NULL ? gs_arena_alloc(scratch, delta.count * sizeof *changes) : NULL;
     for (uint32_t i = 0; changes != NULL && i < delta.count; i++) {
-        changes[i] = adapt_removal(search, twin, delta.changes[i]);
+        changes[i] = adapt_removal(search, state, delta.changes[i]);
     }
     delta.changes = changes;
-    return changes != NULL
-               ? gs_schema_judge_accepted(search->question->schema, twin->merged, &delta, NULL, NULL, violations)
-               : GS_ENOMEM;
+    gs_twin_check(search->twin, changes != NULL ? gs_schema_judge_accepted(search->question->schema, state, &delta,
+                                                                           NULL, NULL, &violations)
+                                                : GS_ENOMEM);
+    return violations;
 }
 
+static bool is_oversized(struct gs_violations violations, const struct gs_path *path) {
+    bool any = false;
+    for (uint32_t i = 0; i < violations.count && !any; i++) {
+        any = is_size_rule(violations.items[i].rule) && gs_path_compare(&violations.items[i].path, path) == 0;
+    }
+    return any;
+}
+
+/* If concurrent writes have together broken a size in the reference too, the states that the writer saw decide. */
 static bool lacks_room(struct search *search, const struct gs_delta *delta, struct gs_arena *scratch) {
-    struct gs_violations own = {.arena = scratch};
-    struct gs_violations other = {.arena = scratch};
-    int error = judge_sizes(search, search->twin, *delta, &own);
-    error = error != 0 || own.count == 0 ? error : judge_sizes(search, search->reference, *delta, &other);
-    for (uint32_t i = 0; gs_twin_check(search->twin, error) && i < own.count; i++) {
-        bool is_new = is_size_rule(own.items[i].rule);
-        for (uint32_t j = 0; is_new && j < other.count; j++) {
-            is_new =
-                !is_size_rule(other.items[j].rule) || gs_path_compare(&own.items[i].path, &other.items[j].path) != 0;
-        }
-        if (is_new) {
-            return report(search, GS_LACK_BOUND, &own.items[i].path);
+    const struct gs_twin_event *event = &search->question->event;
+    const struct gs_violations own = judge_sizes(search, search->twin->merged, *delta, scratch);
+    const struct gs_violations other =
+        own.count > 0 ? judge_sizes(search, search->reference->merged, *delta, scratch) : own;
+    const struct gs_violations own_view =
+        other.count > 0 ? judge_sizes(search, gs_twin_view(search->twin, event), *delta, scratch) : other;
+    const struct gs_violations other_view =
+        own_view.count > 0 ? judge_sizes(search, gs_twin_view(search->reference, event), *delta, scratch) : own_view;
+    for (uint32_t i = 0; search->twin->error == 0 && i < own.count; i++) {
+        const struct gs_path *path = &own.items[i].path;
+        if (is_size_rule(own.items[i].rule) &&
+            (!is_oversized(other, path) || (is_oversized(own_view, path) && !is_oversized(other_view, path)))) {
+            return report(search, GS_LACK_BOUND, path);
         }
     }
     return false;

@@ -190,10 +190,26 @@ static struct gs_cleared node_of(const struct gs_change *change) {
                                .child_count = change->cleared_count};
 }
 
+/* True if the node has a write that only the twin has, such as that of an attempt. */
+static bool has_spare_dot(const struct gs_cleared *node) {
+    bool any = false;
+    for (uint32_t i = 0; i < node->dot_count && !any; i++) {
+        any = node->dots[i].at.index >= FIRST_SPARE_INDEX;
+    }
+    for (uint32_t i = 0; i < node->child_count && !any; i++) {
+        any = has_spare_dot(&node->children[i]);
+    }
+    return any;
+}
+
 void gs_rerun_restrict(struct gs_rerun *run, struct gs_change *change, const struct gs_change *full,
                        const struct gs_change *recorded) {
     struct gs_cleared nodes[] = {node_of(change), node_of(full), node_of(recorded)};
     run->spares = spares_any(&nodes[1], &nodes[2]) || spares_any(&nodes[2], &nodes[1]);
+    if (run->event->may_have_base &&
+        has_spare_dot(&nodes[0])) { /* the history does not show whether the base had that attempt */
+        gs_twin_doubt(run->twin, &change->path, "older_base");
+    }
     restrict_node(run, &change->path, &nodes[0], &nodes[1], &nodes[2]);
     change->dots = nodes[0].dots;
     change->dot_count = nodes[0].dot_count;

@@ -3,8 +3,6 @@
 #include "crdt/twin/impl.h"
 #include "crdt/types/purge.h"
 
-enum { FIRST_SPARE_INDEX = INT32_MAX };
-
 static struct gs_memory *const libc = NULL;
 
 struct gs_twin *gs_twin_new(struct gs_aggregate *base, gs_twin_schema_fn find_schema, void *context) {
@@ -202,6 +200,13 @@ static struct gs_twin_writer *obtain_writer(struct gs_twin *twin, const gs_origi
     return &twin->writers[twin->writer_count++];
 }
 
+const struct gs_aggregate *gs_twin_view(struct gs_twin *twin, const struct gs_twin_event *event) {
+    struct gs_twin_writer *writer = obtain_writer(twin, &event->delta->origin);
+    return gs_twin_check(twin, writer != NULL ? 0 : GS_ENOMEM) && catch_up(twin, writer, event, twin->count)
+               ? writer->twin
+               : NULL;
+}
+
 static void omit(struct gs_twin *twin, struct gs_twin_writer *writer, struct gs_twin_entry *entry) {
     const struct gs_delta *delta = entry->delta;
     *entry = (struct gs_twin_entry){.delta = delta, .is_omitted = true};
@@ -232,6 +237,7 @@ int gs_twin_add(struct gs_twin *twin, const struct gs_twin_event *event) {
     for (uint32_t i = 0; i < twin->writer_count; i++) {
         const struct gs_twin_writer *other = &twin->writers[i];
         twin->has_concurrency |=
+            other->count > 0 &&
             !has_seen(event, &other->origin, twin->entries[other->entries[other->count - 1]].delta->seq);
     }
     struct gs_twin_writer *writer = obtain_writer(twin, &delta->origin);
@@ -255,6 +261,7 @@ int gs_twin_add(struct gs_twin *twin, const struct gs_twin_event *event) {
         add_step(twin, entry, (struct gs_twin_step){.origin = delta->origin, .change = &delta->changes[i]});
     }
     const bool runs = event->is_omitted ? event->keeps_timers : is_affected;
+    twin->has_rerun |= runs && !event->is_omitted;
     const bool restores = event->is_omitted && event->is_rollback;
     if (!(runs || restores) || !catch_up(twin, writer, event, runs ? twin->count - 1 : twin->count)) {
         return twin->error;

@@ -212,15 +212,20 @@ static int diff(const union gs_store *store, const struct gs_path *path, struct 
     return GS_ETYPE;
 }
 
-static int push_register(struct gs_op_list *list, const struct gs_path *path, uint32_t cell, uint8_t rank) {
-    struct gs_buffer value = {.memory = list->arena->memory};
+struct gs_slice gs_observation_write(struct gs_observation observation, struct gs_arena *arena) {
+    struct gs_buffer value = {.memory = arena->memory};
     gs_write_array(&value, 2);
-    gs_write_uint(&value, cell);
-    gs_write_uint(&value, rank);
-    const uint8_t *bytes = value.failed ? NULL : gs_arena_copy(list->arena, value.bytes, value.length);
+    gs_write_uint(&value, observation.cell);
+    gs_write_uint(&value, observation.rank);
+    const uint8_t *bytes = value.failed ? NULL : gs_arena_copy(arena, value.bytes, value.length);
     size_t length = value.length;
     gs_buffer_close(&value);
-    return bytes ? gs_op_list_push(list, GS_OP_OBSERVE, path, gs_slice_make(bytes, length)) : GS_ENOMEM;
+    return gs_slice_make(bytes, length);
+}
+
+static int push_register(struct gs_op_list *list, const struct gs_path *path, uint32_t cell, uint8_t rank) {
+    const struct gs_slice value = gs_observation_write((struct gs_observation){cell, rank}, list->arena);
+    return value.bytes ? gs_op_list_push(list, GS_OP_OBSERVE, path, value) : GS_ENOMEM;
 }
 
 /* Observations bring back what went down; if a register went up, everything is taken away first. One op for each

@@ -92,7 +92,7 @@ static void write_entries(const union gs_store *store, uint32_t from, uint32_t c
     gs_list_write_entries(NULL, store, from, count, out);
 }
 
-/* The key is the dot of the element before the gap, and the place in case its tombstone has been discarded. If a purge
+/* The key is the dot of the element before the gap, and the place, which only release 0.8 uses. If a purge
  * may be near, the element's two neighbors follow. */
 static void mark(const union gs_store *store, uint32_t place, struct gs_buffer *out) {
     const uint32_t length = gs_list_length(store->list);
@@ -117,7 +117,7 @@ static bool find_gap(const struct gs_list *list, struct gs_slice key, bool is_ba
     struct gs_reader reader;
     gs_reader_init(&reader, key.bytes, key.length);
     const gs_dot last = gs_dot_read_key(&reader);
-    *ret_place = gs_read_u32(&reader, UINT32_MAX);
+    (void)gs_read_u32(&reader, UINT32_MAX);
     const bool has_neighbors = reader.error == 0 && reader.at != reader.end;
     const gs_dot before = has_neighbors ? gs_dot_read_key(&reader) : last;
     const gs_dot after = has_neighbors ? gs_dot_read_key(&reader) : last;
@@ -126,8 +126,8 @@ static bool find_gap(const struct gs_list *list, struct gs_slice key, bool is_ba
     }
     const bool is_found = (is_back ? find_gap_before : gs_list_count_through)(list, &last, ret_place) ||
                           gs_list_count_through(list, &before, ret_place) || find_gap_before(list, &after, ret_place);
-    *ret_place -= is_back && !is_found && *ret_place > 0;
-    return true;
+    *ret_place = is_found ? *ret_place : GS_PLACE_GONE;
+    return is_found;
 }
 
 static bool seek(const union gs_store *store, struct gs_slice key, uint32_t *ret_place) {

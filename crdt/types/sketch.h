@@ -52,6 +52,8 @@ struct gs_observation {
 bool gs_is_observation(struct gs_slice value);
 /* What a value that gs_is_observation accepts says. */
 struct gs_observation gs_observation_read(struct gs_slice value);
+/* The array [register, rank] in `arena`. Its bytes are NULL when out of memory. */
+struct gs_slice gs_observation_write(struct gs_observation observation, struct gs_arena *arena);
 
 void gs_sketch_close(struct gs_sketch *sketch, struct gs_memory *memory);
 /* The entries of a register: `*ret_count` of them from the index that is returned. */

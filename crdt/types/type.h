@@ -228,6 +228,8 @@ enum gs_clears {
 /* Calls with each origin that a store names beside those of its dots. */
 typedef int (*gs_origin_visit_fn)(void *context, const gs_origin *origin);
 
+#define GS_PLACE_GONE UINT32_MAX
+
 /* The entries of a collection (include/globalstate/entries.h), by their places, here from 0 on. */
 struct gs_type_entries {
     uint32_t (*count)(const union gs_store *store);
@@ -236,7 +238,8 @@ struct gs_type_entries {
     /* Appends `count` of them from `from` on, which are there, as JSON objects. */
     void (*write)(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out);
     /* Appends a key for the gap before `place`, which has an entry on each side. `seek` returns the place after that
-     * gap in a later state, whatever has been added or removed since, or false if the key is malformed. */
+     * gap in a later state, whatever has been added or removed since, or false if the key is malformed. A list
+     * that no longer has the gap returns false too, with the place GS_PLACE_GONE. */
     void (*mark)(const union gs_store *store, uint32_t place, struct gs_buffer *out);
     bool (*seek)(const union gs_store *store, struct gs_slice key, uint32_t *ret_place);
     /* As `seek`, for the gap before the entry that precedes the key's gap. Optional: there is no reading backward. */

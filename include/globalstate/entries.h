@@ -58,7 +58,8 @@ struct gs_entries_wanted {
  * may be NULL. The empty path selects the aggregate's root map. A missing field has no entries.
  *
  * Returns GS_ETYPE, with a `problem` for "path", if the field is not a collection or cannot be selected by member or
- * score; GS_EINVAL if the cursor belongs to another collection or order; or GS_ENOMEM. */
+ * score; GS_EINVAL if the cursor belongs to another collection or order; GS_EGONE if a list no longer has the cursor's
+ * place; or GS_ENOMEM. */
 int gs_aggregate_write_entries(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
                                const struct gs_path *path, const struct gs_entries_wanted *wanted,
                                struct gs_buffer *out, struct gs_problem *problem);

@@ -22,5 +22,8 @@ bool gs_delta_has_attempts(const struct gs_delta *delta);
 /* Tells a base state (gs_stamp.base) of an event that it lacks, so that a removal in that event defeats a write on this
  * base even if the removal has been purged. Pass all such events in causal order. Returns 0 or GS_ENOMEM. */
 int gs_aggregate_note_missed(struct gs_aggregate *base, const struct gs_delta *delta);
+/* Tells a base state that an event which it lacks is a rollback. A write on this base then fails with GS_ETYPE if it
+ * removes something that would stay because of that rollback. Returns 0 or GS_ENOMEM. */
+int gs_aggregate_note_rollback(struct gs_aggregate *base, const struct gs_delta *delta);
 
 #endif

@@ -16,11 +16,12 @@ struct gs_twin_event {
     const gs_dot *seen;
     uint32_t seen_count;
     bool is_omitted;
-    bool is_watched;   /* gs_twin_visit_places covers the paths that it changes */
-    bool is_rollback;  /* the list elements that it inserts are copies of deleted ones */
-    bool is_exact;     /* the event is a rollback whose target was this very twin */
-    bool keeps_timers; /* of an omitted event, the changes of timers still count */
-    bool is_cleanup;   /* the writer spends its rights of bounded counters that another event has removed */
+    bool is_watched;    /* gs_twin_visit_places covers the paths that it changes */
+    bool is_rollback;   /* the list elements that it inserts are copies of deleted ones */
+    bool is_exact;      /* the event is a rollback whose target was this very twin */
+    bool keeps_timers;  /* of an omitted event, the changes of timers still count */
+    bool may_have_base; /* its writer may have resolved it against an earlier state */
+    bool is_cleanup;    /* the writer spends its rights of bounded counters that another event has removed */
 };
 
 /* A place where the history allows more than one result. `reason` has static storage. */

@@ -45,6 +45,12 @@ bool gs_bulk_has_code(const struct gs_bulk_job *job, const char *code) {
     return gs_slice_is(gs_map_text(gs_contents_of(&job->response), "code"), code);
 }
 
+/* A timer outruns a rollback until somebody deletes it. */
+static bool is_outrun(const struct gs_bulk_job *job) {
+    return gs_bulk_has_code(job, "version_conflict") &&
+           gs_slice_is(gs_map_text(gs_contents_of(&job->response), "field"), "/follow");
+}
+
 /* Also parses the response. */
 static bool should_retry(void *context, const struct gs_sender_connection *connection) {
     struct gs_bulk_job *job = context;
@@ -55,7 +61,7 @@ static bool should_retry(void *context, const struct gs_sender_connection *conne
         job->response.length = 0;
     }
     if (gs_bulk_is_stopped(job) || gs_bulk_has_code(job, "home_unreachable") || gs_bulk_has_code(job, "draining") ||
-        gs_bulk_has_code(job, "region_retired")) {
+        gs_bulk_has_code(job, "region_retired") || is_outrun(job)) {
         return false;
     }
     return gs_bulk_has_code(job, "version_conflict")
@@ -84,7 +90,7 @@ bool gs_bulk_post(struct gs_bulk_job *job, const char *path, const struct gs_buf
     /* A rollback that would break a rule is forbidden only for these events. */
     const bool lacks_access =
         status == 403 && !gs_slice_is(gs_map_text(gs_contents_of(&job->response), "field"), "/events");
-    if (job->response.length == 0 || status == 401 || lacks_access || status == 421 ||
+    if (job->response.length == 0 || status == 401 || lacks_access || status == 421 || is_outrun(job) ||
         (gs_http_may_try_again(0, status) && !gs_bulk_has_code(job, "home_unreachable"))) {
         gs_bulk_stop(job, job->why);
     }

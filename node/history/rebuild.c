@@ -4,6 +4,7 @@
 #include "node/history/rebuild.h"
 #include "node/history/event_cursor.h"
 #include "node/history/locate.h"
+#include "node/model/commands/write.h"
 
 #include <globalstate/purge.h>
 #include <globalstate/seasons.h>
@@ -56,6 +57,13 @@ static int apply_in_season(struct rebuild *rebuild, const struct gs_delta *delta
     return error;
 }
 
+static int note_missed(struct rebuild *rebuild, const struct gs_delta *delta) {
+    const int error = gs_aggregate_note_missed(rebuild->state->aggregate, delta);
+    return error == 0 && gs_slice_is(rebuild->cursor.event->event_type, GS_ROLLBACK_EVENT_TYPE)
+               ? gs_aggregate_note_rollback(rebuild->state->aggregate, delta)
+               : error;
+}
+
 static int apply(struct rebuild *rebuild, const struct gs_history_entry *entry) {
     int error = gs_event_cursor_visit(&rebuild->cursor, rebuild->type, rebuild->id, entry);
     if (error != 0) {
@@ -74,7 +82,7 @@ static int apply(struct rebuild *rebuild, const struct gs_history_entry *entry) 
     }
     if (!may_be_in(rebuild, entry) || (rebuild->point->kind == GS_POINT_CUT &&
                                        gs_vector_seq(rebuild->point->cut, &record->head.origin) < change->delta.seq)) {
-        return rebuild->is_base ? gs_aggregate_note_missed(rebuild->state->aggregate, &change->delta) : 0;
+        return rebuild->is_base ? note_missed(rebuild, &change->delta) : 0;
     }
     if (rebuild->point->kind == GS_POINT_BEFORE && change->delta.clock == rebuild->point->clock &&
         gs_origin_compare(&record->head.origin, &rebuild->point->origin) >= 0) {

@@ -5,7 +5,7 @@
 #include "node/history/past.h"
 
 /* As gs_past_rebuild for a version or a cut. It also reads all later events, and passes them to
- * gs_aggregate_note_missed. */
+ * gs_aggregate_note_missed and gs_aggregate_note_rollback. */
 int gs_past_rebuild_base(const struct gs_past *past, struct gs_slice type, struct gs_slice id,
                          const struct gs_past_point *point, struct gs_past_state *ret_state,
                          struct gs_problem *problem);

@@ -43,7 +43,7 @@ def draw_sequence(rng: random.Random, field: str, values: list[Any], serial: int
 
 def draw(rng: random.Random, field: str, document: Document, serial: int) -> Edit:
     """`serial` is a positive number that no other edit of the history has. No edit creates an empty collection
-    (expected failure rollback_keeps_created_collection). Only the wallet and the stock are spent, because the twin
+    (the uncertain result `creation_kept`). Only the wallet and the stock are spent, because the twin
     would reject a decrement of a bounded counter whose earnings are canceled."""
     number, element = rng.choice((1, 2, 4, 8, 16)), rng.choice("abc")
     grant = {"once": rng.choice(NAMES)} if rng.random() < 0.3 else {}

@@ -34,7 +34,6 @@ class Step:
 
 class History:
     def __init__(self, seed, number, regions, is_outdated):
-        self.repaired_after_base = set()  # the lists into which a repair inserted between a PUT and its base
         self.rng = rng = random.Random(f"{seed}/{number}")
         self.number, self.steps, self.faults, self.uncertain = number, [], [], set()
         self.fields = rng.sample(law_edits.FIELDS, rng.choice((1, 1, 2, 3)))
@@ -110,20 +109,18 @@ def steps_since_base(history, step):
     return history.steps[history.steps.index(step.base):-1]
 
 
-def meets_expected_failure(history, step, edit):
+def has_uncertain_base(history, step, edit):
     if not step.base or edit["op"] not in ("unset", "remove", "drop", "edit"):
         return False
     name, since = edit["path"][1:], steps_since_base(history, step)
-    if any(other.request for other in since):  # (expected failure stale_put_keeps_restored_value)
-        return True
-    # An attempt leaves the value as it was (expected failure stale_put_removes_newer_attempt).
+    # An attempt leaves the value as it was (the uncertain result `older_base`).
     return name in ("max", "min", "hyperloglog", "leaderboard") and any(
         before.document(REAL).get(name) == after.document(REAL).get(name) and any(
             each["path"] == edit["path"] for each in before.edits) for before, after in zip(since, [*since[1:], step]))
 
 
 def has_twin(history, step, edit):
-    return is_expressible(history, step, edit) and not meets_expected_failure(history, step, edit)
+    return is_expressible(history, step, edit) and not has_uncertain_base(history, step, edit)
 
 
 def draw_write(history, step):
@@ -188,7 +185,7 @@ def has_open_order(history):
 
 def visible(history, item):
     """A PUT that empties a collection keeps it, and with it the aggregate. The same edit need not empty the twin's.
-    It also keeps it if it is canceled (expected failure rollback_keeps_created_collection)."""
+    It also keeps it if it is canceled (the uncertain result `creation_kept`)."""
     if any(step.base for step in history.steps):
         state = without_empty(item["state"]) if item else {}
         if "list" in state and has_open_order(history):
@@ -209,7 +206,7 @@ def is_uncertain(history, name):
 
 def is_extra_stock(history, name, real, twin):
     """The removal of the stock has left the twin's aggregate empty. A stale PUT then creates it without a stock, but
-    not after a rollback (expected failure rollback_gives_stale_put_initial). The twin also gets no new stock if it
+    not after a rollback (the uncertain result `older_base`). The twin also gets no new stock if it
     lacked a PUT's base, because the PUT then created a document, which exists even when it is empty."""
     steps = remaining_writes(history.steps)
     return name == "stock" and real.get(name) == law_edits.INITIAL and name not in twin and any(

@@ -102,11 +102,6 @@ class Game:
         known = [other.event["eventId"] for other in history.steps if other.event]
         step.event = next((event for event in events if not event["eventType"].startswith("gs.")), None)
         step.event = step.event if step.event and step.event["eventId"] not in known else None
-        # A repair in the background can follow the base (expected failure stale_put_keeps_restored_value).
-        base = step.base.read[REAL]
-        for event in events if step.event and base else ():
-            if "repairs" in (event["data"] or {}) and base["version"] < event["version"] < step.event["version"]:
-                history.repaired_after_base |= {op["path"].split("/")[1] for op in event["ops"] if op["op"] == "insert"}
         for edit in step.edits:
             if edit["op"] == "place":  # the neighbors of an element can be newer than the base
                 values = answer.json["state"]["list"]
@@ -230,7 +225,7 @@ class Game:
         for history, *items in zip(histories, *(self.read(self.regions[0], histories, side) for side in (REAL, TWIN))):
             real, twin = (visible(history, item) for item in items)
             fields = {name for name in {*real, *twin} if real.get(name) != twin.get(name) and
-                      not is_extra_stock(history, name, real, twin) and name not in history.repaired_after_base}
+                      not is_extra_stock(history, name, real, twin)}
             if fields or history.faults:
                 events = self.events(self.regions[0], history)
                 history.uncertain = {(doubt["path"], doubt["reason"]) for event in events
@@ -286,7 +281,6 @@ class Game:
             self.claim_names(histories, side)
         for history in histories:
             self.counts.update({f"differ, and report {reason}" for _, reason in history.uncertain})
-            self.counts["lists that a repair changed between a PUT and its base"] += len(history.repaired_after_base)
             self.counts["histories with a rollback"] += any(step.cancels for step in history.steps)
             self.counts["canceled rollbacks"] += sum(bool(step.request) for step in canceled_among(history.steps))
         return {**self.differences([history for history in histories if history not in found]), **found}

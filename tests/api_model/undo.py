@@ -1,7 +1,6 @@
 """What a rollback or a compensation does (docs/api.md, "Roll back"): records that lead from one state to another."""
 from typing import Any, Iterable, Optional
 
-import known
 import logs
 from editor import Editor
 from outcomes import Skip, text
@@ -158,8 +157,8 @@ def restore_presence(editor: Editor, target: State, path: Path, kind: int) -> No
     if presence(target) and not presence(editor.view):
         editor.record(kind, path).presence = kind != MAP
     elif presence(editor.view) and not presence(target):
-        is_canceled = editor.start.shown(path) == kind and presence(editor.start)
-        if not (is_canceled and known.deviates("rollback_keeps_created_collection")):
+        is_kept = editor.start.shown(path) == kind and presence(editor.start)  # the uncertain result `creation_kept`
+        if not is_kept:
             editor.record(UNSET, path, None, [seen.dot for seen in presence(editor.view)])
     editor.commit()
 

@@ -614,6 +614,104 @@ def preview_or_rejected_rollback_deletes_hidden_aggregate(stage):
     expect([stage.state(), stage.read().get("expiresAt")], [preview["after"], None])
 
 
+def places_after(stage, event):
+    stage.cancel(event)
+    return [[each["path"], each["reason"]] for each in stage.history()[-1]["data"].get("uncertain", [])]
+
+
+@script
+def rollback_keeps_created_collection(stage):
+    stage.write(NAME, op("add", "/items", value="sword"))
+    expect(places_after(stage, stage.write(op("set", "/items", value=[]))), [["/items", "creation_kept"]])
+    stage.write(op("unset", "/items"))
+    creation = stage.write(op("set", "/bag", value={}), op("create", "/keys", type="set"))
+    stage.write(op("set", "/bag/a", value=1), op("add", "/keys", value="red"))
+    expect(places_after(stage, creation), [["/bag", "creation_kept"], ["/keys", "creation_kept"]])
+
+
+@script
+def stale_put_keeps_restored_value(stage):
+    stage.declare({"/list": {"type": "list"}, "/log": {"type": "log"}, "/set": {"type": "set"}})
+    stage.write(NAME, earn(5), op("set", "/title", value="sir"), op("score", "/board", member="a", to=1),
+                op("score", "/board", member="b", to=2),
+                *(op("set", path, value=["a", "b"]) for path in ("/list", "/log", "/set")))
+    whole = stage.state()
+    documents = [{key: value for key, value in whole.items() if key != name} for name in ("gold", "title", "set")]
+    for document in [*documents, *({**whole, name: whole[name][:1]} for name in ("list", "log", "set", "board")), None]:
+        base, request = stage.base(), ("PUT", stage.path, document) if document else ("DELETE", stage.path, None)
+        stage.call(*request)
+        stage.cancel(stage.history()[-1])
+        answer = stage.send(*request, base)
+        expect([document, answer.status, stage.state()], [document, 409, whole])
+        expect(answer.json["code"], "version_conflict")
+    base = stage.base()
+    stage.cancel(stage.write(op("remove", "/set", value="a")))
+    stage.call("PUT", stage.path, {**documents[1], "set": ["a"]}, base)
+    expect(stage.state(), {**documents[1], "set": ["a"]})
+
+
+@script
+def stale_put_removes_newer_attempt(stage):
+    visit = op("observe", "/visitors", value="bob")
+    stage.write(NAME)
+    first = stage.write(visit)
+    base = stage.base()
+    stage.write(visit)
+    stage.call("PUT", stage.path, {"name": "ada"}, base)
+    expect(places_after(stage, first), [["/visitors", "older_base"]])
+
+
+@script
+def rollback_gives_stale_put_initial(stage):
+    stage.declare({"/gold": {"type": "bounded_counter", "initial": 100}})
+    stage.write(earn(1))
+    naming = stage.write(NAME)
+    document, base = stage.state(), stage.base()
+    stage.write(op("unset", "/gold", force=True))
+    stage.call("PUT", stage.path, {**document, "level": 1}, base)
+    expect(places_after(stage, naming), [["/gold", "older_base"]])
+
+
+@script
+def rollback_ignores_long_attempt(stage):
+    long = "x" * 2000
+    ops = op("remove", "/items", value=long), op("observe", "/visitors", value=long)
+    stage.write(NAME, op("add", "/items", value=long))
+    expect(places_after(stage, stage.write(*ops)), [])
+    first = stage.write(*ops)
+    stage.write(*ops)
+    expect([places_after(stage, first), stage.state().get("visitors")], [[["/items", "long_value"]], 1])
+
+
+@script
+def follow_spares_concurrent_spending(stage):
+    """Both regions use up what a cheat has gained below a minimum, a maximum and a size."""
+    stage.declare({"/gold": {"type": "counter", "min": 0}, "/load": {"type": "counter", "max": 10},
+                   "/bag": {"type": "set", "maxSize": 1}, "/gems": {"type": "counter", "min": 0}})
+    stage.write(earn(5), op("increment", "/load", by=10), op("add", "/bag", value="rock"),
+                op("increment", "/gems", by=1))
+    cheat = stage.write(earn(100), op("increment", "/load", by=-10), op("remove", "/bag", value="rock"))
+    with stage.partition():
+        for region in REGIONS:
+            for each in (earn(-100), op("increment", "/load", by=10), op("add", "/bag", value=region),
+                         op("increment", "/gems", by=-1)):
+                stage.write(each, region=region)
+    stage.call("POST", "/rollback", {"events": [cheat["eventId"]], "follow": True})
+    expect(stage.state(), {"gold": 5, "load": 10, "bag": ["rock"], "gems": -1})
+
+
+@script
+def cursor_of_lost_element_skips_entries(stage):
+    stage.write(NAME)
+    with stage.partition():
+        stage.write(prepend(1, 2, 3))
+        stage.write(prepend(4, 5, 6), region="us")
+        for order in ("asc", "desc"):
+            path = f"{stage.path}/entries?path=/list&limit=1&order={order}"
+            answer = stage.send("GET", f"{path}&cursor={stage.call('GET', path).json['cursor']}", region="us")
+            expect([answer.status, answer.json.get("code")], [410, "gone"])
+
+
 @script
 def rollback_leaves_zero_score(stage):
     stage.write(NAME, op("score", "/board", member="b", to=1))

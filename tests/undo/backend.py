@@ -234,8 +234,7 @@ ACTIONS = {
 
 
 def hero_schema(bag_size):
-    """Timers need homes. They also keep concurrent writes from breaking a bound together
-    (expected failure follow_spares_concurrent_spending)."""
+    """Timers need homes."""
     return {"writes": "home", "personal": True, "fields": {
         "/gold": {"type": "counter", "min": 0},
         "/silver": {"type": "counter", "min": 0},

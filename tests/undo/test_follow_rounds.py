@@ -9,7 +9,7 @@ import sys
 import unittest
 
 from command import follow
-from support.builders import assign, change, increment, op, transaction
+from support.builders import assign, change, event, increment, op, transaction
 from support.cluster import Cluster, wait_for
 from support.forwarder import Network
 from support.players import put_schema, succeed
@@ -66,6 +66,31 @@ class Rounds(unittest.TestCase):
         self.write("granted", **{spender: 5})
         self.assertIn(" 0 cannot be canceled", self.follow()[1])
         self.assertEqual(self.gems(spender), [0])
+
+    def test_a_timer_outruns_the_rollback(self):
+        """In the end, the timer runs every 10 ms. Each attempt replays 10,000 events, which takes longer."""
+        node = self.node
+        put_schema(node, "mine", {"writes": "home"})
+        wait_for("the type has homes", lambda: node.call("GET", "/state/mine/a/home").json.get("agreed"))
+        succeed(node.call("PUT", "/actions/dig", {"source": """function run(ctx, args)
+            local is_fast = (ctx.read("mine", "a") or {}).visits == 10000
+            ctx.change("mine", "a", {{op = "increment", path = is_fast and "/gold" or "/stone", by = 1}})
+            ctx.schedule("mine", "a", "job", "dig", args, ctx.now + (is_fast and 1 or 500))
+        end"""}))
+        request = {"events": [succeed(node.call("POST", "/actions/dig", {})).json["eventId"]], "follow": True}
+        for _ in range(20):
+            succeed(node.call("POST", "/events", {"events": [event("mine/a", increment("/visits", 1))] * 500}))
+        wait_for("the timer runs quickly", lambda: "gold" in node.state("mine/a"))
+        client = node.client(timeout=300)
+        self.addCleanup(client.close)
+        answer = client.call("POST", "/rollback", request)
+        if answer.status != 200:  # On a busy machine, the timer can be late.
+            self.assertRegex(answer.json["detail"], "DELETE /timers/mine/a/job|are more than 1000")
+            succeed(node.call("DELETE", "/timers/mine/a/job"))
+            status, output = follow(self.cluster, node.http_port, [
+                "--since", "2020-01-01T00:00:00Z", "--event-type", "dig", "--yes"], lambda _: None)
+            self.assertEqual(status, 0, output)
+        self.assertEqual(node.state("mine/a"), {"visits": 10000})
 
     def pay_many(self, kind):
         """Eve pays more players than one request can change."""

@@ -476,6 +476,28 @@ static void test_a_cursor_outlives_its_entry(void **state) {
     }
 }
 
+static void test_a_cursor_without_neighbors_is_gone(void **state) {
+    (void)state;
+    const struct gs_path path = {1, &(struct gs_slice){(const uint8_t *)"l", 1}};
+    struct replica replica = replica_new(1);
+    struct gs_arena arena = {0};
+    struct gs_buffer json = {0};
+    struct gs_reader reader;
+    for (uint32_t i = 0; i < 400; i++) {
+        (void)write_numbered(&replica, "[{'op':'insert','path':'/l','index':#,'value':#}]", i, true, &arena);
+        replica.seq++;
+    }
+    const struct gs_slice text = read_page(replica.state, (struct gs_entries_wanted){.from = 5}, "cursor", &arena);
+    gs_reader_init(&reader, text.bytes, text.length);
+    const struct gs_entries_wanted wanted = {.cursor = gs_read_str(&reader, UINT32_MAX), .limit = 1};
+    (void)write_ops(&replica, "[{'op':'delete','path':'/l','index':0,'count':390}]", true, &arena);
+    assert_int_equal(write_ops(&replica, "[{'op':'delete','path':'/l','index':5}]", true, &arena).attempt_count, 1);
+    assert_int_equal(gs_aggregate_write_entries(replica.state, NULL, &path, &wanted, &json, NULL), GS_EGONE);
+    gs_buffer_close(&json);
+    gs_aggregate_free(replica.state);
+    gs_arena_close(&arena);
+}
+
 static void *resize_until(void *context, void *pointer, size_t size) {
     int64_t *left = context;
     if (size == 0) {
@@ -552,6 +574,7 @@ int main(void) {
         cmocka_unit_test(test_a_twin_follows_the_purges),
         cmocka_unit_test(test_removed_lists_are_swept),
         cmocka_unit_test(test_a_cursor_outlives_its_entry),
+        cmocka_unit_test(test_a_cursor_without_neighbors_is_gone),
         cmocka_unit_test(test_a_purge_is_completed_after_a_failed_allocation),
         cmocka_unit_test(test_malformed_purges_are_rejected),
     };

@@ -20,6 +20,8 @@ const REASONS = {
   type_changed: "The field was later created with another type, which stays.",
   created_again: "It was later created again.",
   expiry_kept: "The current expiry time stays.",
+  creation_kept: "It stays when its last element is removed.",
+  long_value: "A later write may have removed a restored element of more than 1 KiB.",
   equal_elements: "Equal elements may be exchanged.",
   missing_history: "Part of the history is missing.",
 };

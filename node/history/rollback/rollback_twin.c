@@ -72,6 +72,8 @@ struct gs_twin_event gs_window_make_twin_event(const struct gs_window_event *eve
                                   .is_watched = is_omitted ? event->is_watched : event->is_restored,
                                   .is_rollback = event->is_rollback && (!is_omitted || changes_list(&event->delta)),
                                   .keeps_timers = keeps_timers,
+                                  .may_have_base = gs_slice_is(event->shown.event_type, "state.put") ||
+                                                   gs_slice_is(event->shown.event_type, "state.delete"),
                                   .is_cleanup = event->is_cleanup};
 }
 

@@ -7,6 +7,7 @@
  *
  * POST /rollback {"events", "reason"} cancels events on all aggregates that they changed (rollback_set.h), and
  * reports the consequences (consequences.h). */
+#include "node/base/clock.h"
 #include "node/history/locate.h"
 #include "node/model/ownership.h"
 #include "node/runtime/gateway/renames.h"
@@ -32,6 +33,7 @@
 #include <string.h>
 
 enum { BODY_DEPTH_MAX = 4, REASON_BYTES_MAX = 1000, ATTEMPTS_MAX = 5, SET_ATTEMPTS_MAX = 20 };
+enum { OUTRUN_ATTEMPTS_MAX = 2, OUTRUN_MS = 1000 /* a race with a timer continues while it is cheap */ };
 
 /* The core records only its own errors. It never returns this one for a rollback. */
 enum { RECORDED_ROLLED_BACK = GS_EPRECONDITION };
@@ -53,6 +55,9 @@ struct rollback {
     struct gs_consequences_goal options;
     struct gs_buffer consequences; /* as JSON */
     uint32_t attempts;
+    uint32_t outrun_attempts; /* those during which a dependent timer ran */
+    gs_hlc last_timer_run;    /* the newest dependent one */
+    uint64_t began_ms;
     struct gs_fault rejection; /* while the core looks up the idempotency key */
 };
 
@@ -475,6 +480,31 @@ static int check_set_written(struct gs_request *request, struct gs_response *res
     return respond_with_set(rollback, response);
 }
 
+/* Rejects the rollback if a dependent timer keeps running between its search and its write. */
+static int check_timers(struct rollback *rollback, const struct gs_consequences *found, struct gs_problem *problem) {
+    const struct gs_dependent *run = NULL;
+    for (uint32_t i = 0; i < found->dependent_count; i++) {
+        const struct gs_dependent *each = &found->dependents[i];
+        run = each->lack.kind == GS_LACK_TIMER && each->kept_because == NULL ? each : run;
+    }
+    if (run == NULL || run->clock <= rollback->last_timer_run) {
+        return 0;
+    }
+    rollback->last_timer_run = run->clock;
+    rollback->outrun_attempts += rollback->attempts > 1;
+    if (rollback->outrun_attempts < OUTRUN_ATTEMPTS_MAX ||
+        (gs_mono_ms() - rollback->began_ms < OUTRUN_MS && rollback->attempts < SET_ATTEMPTS_MAX)) {
+        return 0;
+    }
+    const struct gs_read_key *on = &run->aggregates[run->lacking];
+    const struct gs_slice key = run->lack.path.names[1];
+    return gs_problem_set(problem, GS_EVERSIONCONFLICT, "/follow",
+                          "a dependent timer runs faster than the rollback: first DELETE /timers/%.*s/%.*s/%.*s",
+                          (int)on->aggregate_type.length, (const char *)on->aggregate_type.bytes,
+                          (int)on->aggregate_id.length, (const char *)on->aggregate_id.bytes, (int)key.length,
+                          (const char *)key.bytes);
+}
+
 /* After a conflict, a rollback that follows searches again if a new event may be dependent too. */
 static int plan_set(struct rollback *rollback, const struct gs_past *past, struct gs_problem *problem) {
     const bool is_wanted = wants_consequences(rollback);
@@ -490,7 +520,8 @@ static int plan_set(struct rollback *rollback, const struct gs_past *past, struc
             gs_consequences_trace(past, rollback->options, &found, is_wanted ? &rollback->consequences : NULL, problem);
     }
     if (error == 0 && rollback->options.follows) {
-        error = gs_consequences_extend(&found, &goal, problem);
+        error = check_timers(rollback, &found, problem);
+        error = error != 0 ? error : gs_consequences_extend(&found, &goal, problem);
     }
     rollback->set.is_dry_run = rollback->dry;
     rollback->set.may_break_rules = may_break_rules(rollback);
@@ -581,7 +612,7 @@ static int end_attempt(struct gs_request *request, struct gs_response *response,
     struct rollback *rollback = request->state;
     int error = fault->problem.code;
     (void)response;
-    if (error == GS_EVERSIONCONFLICT) {
+    if (error == GS_EVERSIONCONFLICT && strcmp(fault->problem.field, "/follow") != 0) {
         return begin_attempt(rollback, fault);
     }
     const int code = error == GS_EROLLEDBACK ? RECORDED_ROLLED_BACK : error;
@@ -687,6 +718,7 @@ static struct rollback *open_rollback(struct gs_request *request) {
     }
     rollback->request = request;
     rollback->command = command;
+    rollback->began_ms = gs_mono_ms();
     rollback->goal.releases_names = true;
     rollback->dry = gs_query_is(request, "dryRun", "true");
     return rollback;

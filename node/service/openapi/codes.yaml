@@ -35,7 +35,7 @@ rights_left: [409, "Spend the bounded counter down to its bound before removing 
 home_unreachable: [503, "Wait `Retry-After` seconds and retry; this attempt was not applied and will not be. `home` names the owner region that is unreachable or cannot write, and its last contact; otherwise `detail` gives the cause. Suspending or retiring the region transfers its homes. Local reads still work."]
 region_too_old: [409, "Upgrade, start or retire the region named in `detail`. Until then, avoid the feature that it does not support."]
 rename_conflict: [409, "Change the schema as `detail` describes: a renamed field would lose its value, or two fields would merge. `force=true` accepts that outcome."]
-gone: [410, "Request a later point. `oldest` gives the start of the retained history."]
+gone: [410, "Request a later point. `oldest` gives the start of the retained history. For the `cursor` of a list, read the list again."]
 erased: [410, "Do not retry. An operator has erased the aggregate permanently, and its id cannot be used again."]
 length_required: [411, "Send `Content-Length`, or use chunked encoding."]
 precondition_failed: [412, "Read the aggregate again and recompute the write. See `currentVersion` and `currentETag`."]

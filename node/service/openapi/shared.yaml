@@ -130,7 +130,8 @@ parameters:
     in: query
     description: >-
       The `cursor` of the previous page. An entry that has not moved is on exactly one page, even if other entries are
-      added or removed between the requests. Repeat the other parameters, except `from` and `around`.
+      added or removed between the requests. Repeat the other parameters, except `from` and `around`. If the cursor's
+      element and its neighbors were deleted from a list and purged, the status is 410: read the list again.
     schema: {type: string}
   EntriesMinScore:
     name: minScore
@@ -305,8 +306,9 @@ parameters:
       If the aggregate has changed since then, the node applies only the client's changes relative to that state and
       preserves the changes of other writers. The fields merge like concurrent writes: the differences of a counter add
       up, and a register that both sides wrote is recorded in the conflict ledger. If another writer has changed the type
-      of a written field, the write is rejected with status 409 and the current ETag. A region that has not yet received
-      the base state waits for it, as it does for a `Causal-Token`.
+      of a written field, or a rollback has restored a value that the write removes, the write is rejected with status
+      409 and the current ETag. A region that has not yet received the base state waits for it, as it does for a
+      `Causal-Token`.
     schema: {type: string}
     example: "0"
   IfMatchRead:

@@ -315,8 +315,7 @@ class Consequences(unittest.TestCase):
 
     def test_a_recurring_timer(self):
         """The timer runs between each search of the command and its write. The clock is held, because a request cannot
-        overtake a timer that also runs during each of its attempts
-        (expected failure recurring_timer_starves_follow)."""
+        overtake a timer that also runs during each of its attempts."""
         def run_timer(*_):
             self.ok("POST", "/dev/clock", {"advanceMs": 10, "hold": True})  # the shortest interval of a timer
 
