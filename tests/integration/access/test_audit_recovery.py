@@ -129,8 +129,8 @@ class OnPostgres(OnSqlite):
     def settings(self):
         self.database = self.id().rsplit(".", 1)[1][:60]
         self.server.create(self.database)
-        more = {"GS_STANDBY": "on", "GS_LEASE": SHORT_LEASE, "GS_SQL_LAYOUT": "plain"} if "takeover" in self.id() else {}
-        return {"DATABASE_URL": self.server.url(self.database), **more}
+        standby = {"GS_STANDBY": "on", "GS_LEASE": SHORT_LEASE, "GS_SQL_LAYOUT": "plain"}
+        return {"DATABASE_URL": self.server.url(self.database), **(standby if "takeover" in self.id() else {})}
 
     def locked(self):
         return self.server.transaction("LOCK TABLE audit_log", self.database)

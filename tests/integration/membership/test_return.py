@@ -479,6 +479,21 @@ class Return(ReturnCase):
                     first = next(line for line in lines if line.startswith(b"data: "))
                 self.assertEqual(first == b'data: {"undone":true}\n', is_undone, first)
 
+    def test_a_merged_write_keeps_its_one_audit_entry(self) -> None:
+        self.start()
+        self.network.isolate(self.ap.region)
+        post(self.ap, event("stats/stored", N), "stored")
+        read(self.ap, "/audit")
+        post(self.ap, event("stats/crashed", N), "crashed")
+        self.ap.kill()
+        self.suspend()
+        self.ap.start(wait=False)
+        self.reconnect()
+        self.ap.kill()
+        self.ap.start()
+        entries = read(self.ap, "/audit?target=/state/stats/")["entries"]
+        self.assertEqual([entry["target"] for entry in entries], ["/state/stats/crashed", "/state/stats/stored"])
+
     def test_timers_erasures_and_readers(self) -> None:
         self.start()
         for name, source in (("tick", TICK), ("schedule", SCHEDULE)):

@@ -65,9 +65,10 @@ class FailingJobs(unittest.TestCase):
 
     def test_erasure_and_retention(self) -> None:
         server = self.start_on_postgres()
-        self.forbid(server, "UPDATE delta_log", "DELETE delta_log", "INSERT audit_log")
+        self.forbid(server, "UPDATE delta_log", "DELETE delta_log")
         self.assertEqual(self.failing(), {})  # the erasure's checkpoint lets retention remove this write
         self.assertLess(self.node.call("POST", "/state/diary/ada/erase", {"reason": "test"}).status, 300)
+        self.forbid(server, "INSERT audit_log")  # the erasure's response needs its entry
         self.check_failing({"erasure": "UPDATE of delta_log is forbidden €", "retention": "DELETE of delta_log",
                             "audit": "INSERT of audit_log"})
         self.assertIn("cannot be removed yet: UPDATE of delta_log", self.node.log())

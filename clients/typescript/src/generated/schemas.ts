@@ -168,7 +168,7 @@ export type LoadAnalytics = { intervals: Array<{ end: Time; ms: Count; requests:
     writeP50: number | null; writeP99: number | null; commitP99: number | null; waits: Waits }> };
 export type LostWriteOutcomes = { items: Array<{ eventId: string; eventType?: string; actor?: string;
     aggregateType?: string; aggregateId?: string; outcome: "repeated" | "retried" | "dismissed" | "unconfirmed"
-    | "rejected" | "postponed"; detail?: string }>; next?: Count; warning?: string };
+    | "rejected" | "postponed" | "dependent"; detail?: string }>; next?: Count; warning?: string };
 export type Me = { subject: string; playerId?: string };
 export type Name = string;
 export type NewChange = { aggregateType: Name; aggregateId?: Name; prefix?: NewIdPrefix; ops?: Ops;
