@@ -1,6 +1,6 @@
 #include "node/auth/auth.h"
 
-#include "node/base/action_type.h"
+#include "node/base/secret_types.h"
 
 #include <string.h>
 
@@ -70,7 +70,7 @@ bool gs_pattern_matches(struct gs_slice pattern, struct gs_slice type, struct gs
 }
 
 bool gs_principal_is_barred(const struct gs_principal *principal, struct gs_slice type) {
-    return (principal->scopes & GS_SCOPE_ADMIN) == 0 && gs_slice_is(type, GS_ACTION_TYPE);
+    return (principal->scopes & GS_SCOPE_ADMIN) == 0 && gs_type_is_secret(type);
 }
 
 bool gs_principal_covers(const struct gs_principal *principal, struct gs_slice type, struct gs_slice id) {

@@ -1,6 +1,7 @@
 #include "node/core/core.h"
 #include "node/base/rng.h"
 #include "node/core/actions/call.h"
+#include "node/core/actions/draws.h"
 #include "node/core/check.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/failure.h"
@@ -80,7 +81,6 @@ int gs_core_new(const struct gs_core_config *config, struct gs_core **ret_core) 
     memcpy(core->homes->types.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     memcpy(core->homes->asked.table.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     memcpy(core->calls->holding.secret, core->cells.table.secret, sizeof core->cells.table.secret);
-    memcpy(core->calls->draws.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     memcpy(core->calls->by_key.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     memcpy(core->volatiles->cells.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     gs_instances_open(core);
@@ -270,7 +270,8 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     if (error == 0 && !core->mode.recovering && !update->reload && !core->mode.must_reload &&
         !core->decisions->must_cut && !core->left_behind->must_set_aside && !core->mode.halted &&
         !gs_lost_is_reloading(core)) {
-        error = gs_group_seal(core, update);
+        error = gs_draws_step(core, update);
+        error = error != 0 ? error : gs_group_seal(core, update);
         error = error != 0 ? error : gs_keep_consider(core, update);
         error = error == 0 && update->keep != NULL ? gs_unchecked_save(core, update) : error;
         error = error == 0 && update->keep != NULL ? gs_expiry_list_keep(core, update) : error;

@@ -1,7 +1,7 @@
 #include "node/model/event_types.h"
 
 #include "gossip/batch.h"
-#include "node/base/action_type.h"
+#include "node/base/secret_types.h"
 #include "node/model/commands/write.h"
 #include "node/model/erasure.h"
 #include "node/model/import.h"
@@ -43,6 +43,7 @@ static const struct {
     {GS_EXPIRY_DELETED_EVENT_TYPE, GS_EVENTS_EXPIRE | GS_EVENTS_SILENT},
     {GS_EXPIRY_REPLACED_EVENT_TYPE, GS_EVENTS_EXPIRE | GS_EVENTS_SILENT},
 
+    {GS_DRAW_TYPE, BOOKKEEPING},
     {GS_MERGE_PENDING_EVENT_TYPE, BOOKKEEPING},
     {GS_SPENT_EVENT_TYPE, BOOKKEEPING},
     {GS_VIOLATION_TYPE, BOOKKEEPING},

@@ -268,6 +268,14 @@ test('simulation-timers', executable(
   kwargs: unoptimized_test,
 ), args: ['--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 1200)
 
+test('simulation-draws', executable(
+  'test_draws',
+  files('test_draws.c'),
+  link_with: simulation,
+  dependencies: [core, script, test_batches, cmocka],
+  kwargs: unoptimized_test,
+), suite: 'simulation', timeout: 300)
+
 test('simulation-splits', executable(
   'test_splits',
   files('split_clients.c', 'split_feed.c', 'split_model.c', 'splits.c', 'test_splits.c'),

@@ -109,6 +109,7 @@ static int invoke(struct gs_action_run *run, struct gs_script_pause *pause, stru
         error = gs_declarations_apply(&action->definition.arguments,
                                       call->hooks != NULL ? GS_TIMER_ARGS : GS_CLIENT_ARGS, run->arena, args, problem);
     }
+    error = error == 0 && pause == NULL ? gs_draws_choose_seed(run) : error;
     if (error != 0) {
         return error;
     }
@@ -127,7 +128,7 @@ static int invoke(struct gs_action_run *run, struct gs_script_pause *pause, stru
                                    .declares_result = action->definition.result.length > 0,
                                    .warns_of_keys = action->definition.keys == GS_ACTION_KEYS_UNDECLARED,
                                    .pause = pause};
-    memcpy(input.seed, gs_draws_seed(run->core, call), sizeof input.seed);
+    memcpy(input.seed, call->progress.draw.seed, sizeof input.seed);
     run->has_started = true;
     if (pause == NULL && action->revision[0] != '\0') {
         const size_t length = strlen(action->revision);
@@ -332,10 +333,10 @@ static void report(const struct gs_call_observer *observer, const struct gs_acti
     }
 }
 
-static void finish(struct gs_core *core, const struct gs_command *command, struct gs_action_call *call) {
+static void finish(struct gs_core *core, struct gs_command *command, struct gs_action_call *call) {
     struct gs_calls *calls = core->calls;
     const struct gs_write_result *result = command->error == 0 ? command->result.write.items : NULL;
-    gs_draws_settle(core, command);
+    (void)gs_draws_settle(core, command, false);
     gs_scout_end(core, call);
     if (call->progress.holds_key) {
         gs_table_remove(&calls->by_key, &call->progress.entry);
@@ -366,7 +367,7 @@ static void finish(struct gs_core *core, const struct gs_command *command, struc
 void gs_calls_answered(struct gs_core *core, const struct gs_update *update) {
     core->calls->step_cost = 0;
     for (uint32_t i = 0; core->calls->open_count > 0 && i < update->answer_count; i++) {
-        const struct gs_command *command = update->answers[i];
+        struct gs_command *command = update->answers[i];
         struct gs_action_call *call = command->kind == GS_COMMAND_WRITE ? command->request.write.call : NULL;
         if (call != NULL && call->progress.is_open) {
             finish(core, command, call);

@@ -1,45 +1,61 @@
 #include "node/core/actions/draws.h"
 
+#include "node/base/secret_types.h"
 #include "node/core/actions/call.h"
 #include "node/core/actions/definitions.h"
 #include "node/core/actions/private.h"
 #include "node/core/actions/seeding.h"
+#include "node/core/core.h"
 #include "node/core/home/home.h"
+#include "node/core/peers/clocks.h"
+#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/size_limit.h"
+#include "node/core/show/erased_subjects.h"
+#include "node/core/state/cells.h"
 #include "node/core/waits/waits.h"
+#include "node/core/write/write.h"
+
+#include <globalstate/json.h>
 
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { KEY_BYTES = 16, ROLL_WAIT_MS = 1000 /* the default of the header Wait */ };
+enum { KEY_BYTES = 16, SLOTS = 4096, ROLL_WAIT_MS = 1000 /* the default of the header Wait */ };
 
-/* What an earlier call has left for the next call of its player and action. */
+/* A record. An absent member is an empty text. */
 struct gs_draw {
-    struct gs_table_entry entry;
-    struct gs_draw *older, *newer;
-    uint8_t key[KEY_BYTES];
-    uint8_t seed[GS_SCRIPT_SEED_BYTES];
-    bool has_seed;
-    uint8_t type_length, id_length; /* of the overgrown aggregate, or 0 */
-    uint8_t name[];                 /* its type, followed by its id */
+    gs_hlc clock; /* in a slot: later than all events at that time, and not later than the next */
+    char id[2 * KEY_BYTES + 1];
+    char seed[2 * GS_SCRIPT_SEED_BYTES + 1]; /* in hexadecimal */
+    char overgrown[2 * GS_ID_BYTES_MAX + 2]; /* "type/id" */
 };
 
+static struct gs_slice text(const char *characters) {
+    return gs_slice_make(characters, strlen(characters));
+}
+
 /* Timers with other arguments are other jobs, which one failing draw must not stop. */
-static void make_key(const struct gs_action_call *call, uint8_t ret_key[KEY_BYTES]) {
+static struct gs_draw make_empty(const struct gs_action_call *call) {
     const struct gs_slice parts[] = {call->player, gs_call_action(call), call->args};
+    struct gs_draw draw = {0};
+    uint8_t key[KEY_BYTES];
     crypto_generichash_state state;
     (void)crypto_generichash_init(&state, NULL, 0, KEY_BYTES);
     for (size_t i = 0; i < (call->hooks != NULL ? 3 : 2); i++) {
         (void)crypto_generichash_update(&state, parts[i].bytes, parts[i].length);
         (void)crypto_generichash_update(&state, (const uint8_t *)"", 1);
     }
-    (void)crypto_generichash_final(&state, ret_key, KEY_BYTES);
+    (void)crypto_generichash_final(&state, key, KEY_BYTES);
+    (void)sodium_bin2hex(draw.id, sizeof draw.id, key, sizeof key);
+    return draw;
 }
 
-static bool is_protected(const struct gs_action_call *call) {
-    return call->player.length > 0 && !call->is_dry_run;
+static bool is_protected(const struct gs_command *command) {
+    const struct gs_action_call *call = command->request.write.call;
+    return call->player.length > 0 && !call->is_dry_run && command->request.write.repeat == NULL;
 }
 
 static bool redraws(struct gs_core *core, const struct gs_action_call *call) {
@@ -47,68 +63,89 @@ static bool redraws(struct gs_core *core, const struct gs_action_call *call) {
     return definition != NULL && definition->redraws;
 }
 
-static struct gs_draw *find(const struct gs_calls *calls, const struct gs_action_call *call) {
-    uint8_t key[KEY_BYTES];
-    if (calls->draws.count == 0 || !is_protected(call)) {
-        return NULL;
-    }
-    make_key(call, key);
-    return (struct gs_draw *)gs_table_find(&calls->draws, gs_slice_make(key, sizeof key));
+static size_t locate_slot(const struct gs_draw *draw) {
+    return strtoul(draw->id + sizeof draw->id - sizeof "ffff", NULL, 16) % SLOTS;
 }
 
-static void drop(struct gs_calls *calls, struct gs_draw *draw) {
-    gs_table_remove(&calls->draws, &draw->entry);
-    *(draw->older != NULL ? &draw->older->newer : &calls->oldest_draw) = draw->newer;
-    *(draw->newer != NULL ? &draw->newer->older : &calls->newest_draw) = draw->older;
-    free(draw);
+/* Returns NULL unless a slot has the record. */
+static struct gs_draw *find_slot(const struct gs_calls *calls, const struct gs_draw *draw) {
+    struct gs_draw *slot = calls->unwritten != NULL ? &calls->unwritten[locate_slot(draw)] : NULL;
+    return slot != NULL && strcmp(slot->id, draw->id) == 0 ? slot : NULL;
 }
 
-/* Replaces `old`, which may be NULL, and from which `overgrown` may borrow. Without memory, nothing is recorded. */
-static void record(struct gs_calls *calls, const struct gs_action_call *call, struct gs_draw *old, bool keeps_seed,
-                   struct gs_read_key overgrown) {
-    const struct gs_slice type = overgrown.aggregate_type;
-    const struct gs_slice id = overgrown.aggregate_id;
-    struct gs_draw *draw = keeps_seed || type.length > 0 ? calloc(1, sizeof *draw + type.length + id.length) : NULL;
-    if (draw != NULL && type.length > 0) {
-        draw->type_length = (uint8_t)type.length;
-        draw->id_length = (uint8_t)id.length;
-        memcpy(draw->name, type.bytes, type.length);
-        memcpy(draw->name + type.length, id.bytes, id.length);
+static void copy_member(const struct gs_buffer *state, const char *name, char *ret_text, size_t size) {
+    const struct gs_slice value = gs_map_text(gs_slice_make(state->bytes, state->length), name);
+    if (value.length > 0 && value.length < size) {
+        memcpy(ret_text, value.bytes, value.length);
     }
-    if (old != NULL || (draw != NULL && calls->draws.count == GS_DRAWS_MAX)) {
-        drop(calls, old != NULL ? old : calls->oldest_draw);
-    }
-    if (draw == NULL) {
+}
+
+/* Fills an empty record from its aggregate or its slot, whichever is newer. An evicted aggregate counts as empty. */
+static void read_record(const struct gs_core *core, const struct gs_action_call *call, struct gs_draw *draw) {
+    const struct gs_cell *cell = gs_cell_find(core, text(GS_DRAW_TYPE), text(draw->id));
+    const struct gs_draw *slot = find_slot(core->calls, draw);
+    if (cell == NULL && slot == NULL) {
         return;
     }
-    make_key(call, draw->key);
-    draw->entry.key = gs_slice_make(draw->key, sizeof draw->key);
-    draw->has_seed = keeps_seed;
-    memcpy(draw->seed, call->progress.draw.seed, sizeof draw->seed);
-    if (gs_table_insert(&calls->draws, &draw->entry) != 0) {
-        free(draw);
-        return;
+    const gs_hlc erased = gs_core_erasure_cutoff(core, call->player);
+    const gs_hlc cutoff = erased > core->calls->seeding.since ? erased : core->calls->seeding.since;
+    if (slot != NULL && slot->clock > cutoff && (cell == NULL || slot->clock > cell->updated)) {
+        *draw = *slot;
+    } else if (cell != NULL && cell->aggregate != NULL && cell->updated > cutoff) {
+        struct gs_buffer state = {0};
+        (void)gs_aggregate_write_value(cell->aggregate, &state);
+        copy_member(&state, "seed", draw->seed, sizeof draw->seed);
+        copy_member(&state, "overgrown", draw->overgrown, sizeof draw->overgrown);
+        gs_buffer_close(&state);
     }
-    draw->older = calls->newest_draw;
-    *(draw->older != NULL ? &draw->older->newer : &calls->oldest_draw) = draw;
-    calls->newest_draw = draw;
 }
 
-static struct gs_read_key overgrown_of(const struct gs_draw *draw) {
-    return draw == NULL ? (struct gs_read_key){0}
-                        : (struct gs_read_key){gs_slice_make(draw->name, draw->type_length),
-                                               gs_slice_make(draw->name + draw->type_length, draw->id_length)};
+/* Returns as gs_write_own. */
+static int write_record(struct gs_core *core, const struct gs_draw *draw) {
+    const char *const members[] = {"overgrown", draw->overgrown, "seed", draw->seed};
+    struct gs_buffer state = {0};
+    gs_write_map(&state, 2);
+    for (size_t i = 0; i < sizeof members / sizeof *members; i++) {
+        gs_write_str(&state, members[i], strlen(members[i]));
+    }
+    const bool is_empty = draw->seed[0] == '\0' && draw->overgrown[0] == '\0';
+    const struct gs_write_change change = {.aggregate_type = text(GS_DRAW_TYPE),
+                                           .aggregate_id = text(draw->id),
+                                           .kind = is_empty ? GS_WRITE_DELETE : GS_WRITE_PUT,
+                                           .document = gs_slice_make(state.bytes, state.length)};
+    const struct gs_write write = {
+        .event_type = text(GS_DRAW_TYPE), .internal = true, .change_count = 1, .changes = &change};
+    int error = gs_forms_may_write(core, GS_FORM_ANSWERS) ? gs_forms_join(core) : GS_EBUSY;
+    error = error != 0 ? error : gs_write_own(core, &write);
+    gs_buffer_close(&state);
+    return error;
 }
 
-const uint8_t *gs_draws_seed(struct gs_core *core, struct gs_action_call *call) {
-    if (!call->progress.draw.has_drawn) {
-        const struct gs_draw *draw = find(core->calls, call);
-        gs_seeding_choose_draws(core, call, call->progress.draw.seed);
-        if (draw != NULL && draw->has_seed && !redraws(core, call)) {
-            memcpy(call->progress.draw.seed, draw->seed, sizeof draw->seed);
+/* A seed from the record is looked up for each run, because a call in another region may have spent it meanwhile. */
+int gs_draws_choose_seed(struct gs_action_run *run) {
+    struct gs_call_draw *own = &run->call->progress.draw;
+    if (!own->has_drawn || !own->is_new) {
+        gs_seeding_choose_draws(run->core, run->call, own->seed);
+    }
+    if (!is_protected(run->command)) {
+        return 0;
+    }
+    struct gs_draw draw = make_empty(run->call);
+    struct gs_cell *cell = gs_cell_find(run->core, text(GS_DRAW_TYPE), text(draw.id));
+    if (cell != NULL) {
+        const struct gs_action_target target = {
+            .key = {text(GS_DRAW_TYPE), text(gs_arena_copy(run->arena, draw.id, sizeof draw.id))}, .cell = cell};
+        const int error = gs_action_run_load(run, gs_arena_copy(run->arena, &target, sizeof target));
+        if (error != 0) {
+            return error;
         }
     }
-    return call->progress.draw.seed;
+    read_record(run->core, run->call, &draw);
+    own->is_new = (own->has_drawn && own->is_new) || draw.seed[0] == '\0' || redraws(run->core, run->call);
+    if (!own->is_new) {
+        (void)sodium_hex2bin(own->seed, sizeof own->seed, draw.seed, strlen(draw.seed), NULL, NULL, NULL);
+    }
+    return 0;
 }
 
 /* A short Wait, or other waiting writes of the player, would fail only those outcomes that need another region. */
@@ -121,39 +158,36 @@ static void allow_wait(struct gs_command *command) {
 }
 
 static int check_overgrown(struct gs_action_run *run, struct gs_write_result *result) {
-    struct gs_draw *draw = find(run->core->calls, run->call);
-    if (draw == NULL || draw->type_length == 0) {
+    struct gs_draw draw = make_empty(run->call);
+    read_record(run->core, run->call, &draw);
+    const char *slash = strchr(draw.overgrown, '/');
+    if (slash == NULL) {
         return 0;
     }
-    const uint8_t *copy = gs_arena_copy(run->arena, draw->name, (size_t)draw->type_length + draw->id_length);
-    if (copy == NULL) {
-        return GS_ENOMEM;
-    }
-    const struct gs_script_target name = {gs_slice_make(copy, draw->type_length),
-                                          gs_slice_make(copy + draw->type_length, draw->id_length)};
+    const char *copy = gs_arena_copy(run->arena, draw.overgrown, sizeof draw.overgrown);
+    const size_t length = (size_t)(slash - draw.overgrown);
+    const struct gs_script_target name = {gs_slice_make(copy, length), text(copy + length + 1)};
     struct gs_action_target *target = NULL;
     int error = gs_action_run_find(run, &name, &target, &result->problem);
     error = error != 0 ? error : gs_action_run_load(run, target);
     if (error == 0 && target->state != NULL) {
         error = gs_size_limit_check(run->core, run->call->write.limits, name.type, target->state, 1, result);
     }
-    if (error == 0) {
-        draw->type_length = draw->id_length = 0;
-    }
+    run->call->progress.draw.has_shrunk = error == 0;
     return error;
 }
 
 void gs_draws_note(struct gs_command *command) {
     struct gs_action_call *call = command->request.write.call;
-    if (!call->progress.draw.has_drawn && is_protected(call) && command->player.length > 0) {
+    if (!call->progress.draw.has_drawn && is_protected(command) && command->player.length > 0) {
         allow_wait(command);
     }
-    call->progress.draw.has_drawn = is_protected(call);
+    call->progress.draw.has_drawn = is_protected(command);
 }
 
 int gs_draws_admit(struct gs_action_run *run, bool has_drawn, struct gs_write_result *result) {
     struct gs_action_call *call = run->call;
-    const bool is_limited = has_drawn && is_protected(call) && call->write.limits != NULL;
+    const bool is_limited = has_drawn && is_protected(run->command) && call->write.limits != NULL;
     call->progress.draw.is_used = has_drawn;
     call->progress.draw.overgrown = NULL;
     call->write.ret_overgrown = is_limited ? &call->progress.draw.overgrown : NULL;
@@ -222,37 +256,79 @@ int gs_draws_await(struct gs_core *core, struct gs_command *command) {
     return gs_gate_wait(command, GS_WAIT_DRAW, until_ms);
 }
 
-void gs_draws_settle(struct gs_core *core, const struct gs_command *command) {
-    struct gs_action_call *call = command->request.write.call;
-    struct gs_call_draw *draw = &call->progress.draw;
-    if (!draw->has_drawn) {
-        return;
-    }
-    if (draw->order != 0) {
-        gs_table_remove(&core->calls->holding, &draw->entry);
-    }
-    if (draw->order != 0 && core->stats.waiting[GS_WAIT_DRAW] > 0) {
-        gs_waits_wake(core);
-    }
+/* Returns true if the call's outcome changes the record. A seed that came from the record is never written back. */
+static bool apply_outcome(struct gs_core *core, const struct gs_command *command, struct gs_draw *draw) {
+    const struct gs_action_call *call = command->request.write.call;
+    const struct gs_call_draw *own = &call->progress.draw;
     const struct gs_write_result *result = command->error == 0 ? command->result.write.items : NULL;
-    const bool is_spent = result != NULL && result->error == 0 && (draw->is_used || result->replayed);
-    struct gs_draw *old = find(core->calls, call);
-    const struct gs_write_change *grown = is_spent && !result->replayed ? draw->overgrown : NULL;
-    record(core->calls, call, old, !is_spent && !redraws(core, call),
-           grown != NULL ? (struct gs_read_key){grown->aggregate_type, grown->aggregate_id} : overgrown_of(old));
-    draw->has_drawn = false;
-    draw->order = 0;
+    const bool is_spent = result != NULL && result->error == 0 && own->is_used;
+    const struct gs_draw old = *draw;
+    if (result != NULL && result->replayed) {
+        return false; /* the region that executed the call has changed the record */
+    }
+    if (redraws(core, call) || (is_spent && !own->is_new)) {
+        draw->seed[0] = '\0';
+    } else if (!is_spent && own->is_new && draw->seed[0] == '\0') {
+        (void)sodium_bin2hex(draw->seed, sizeof draw->seed, own->seed, sizeof own->seed);
+    }
+    if (is_spent && own->overgrown != NULL) {
+        const struct gs_write_change *grown = own->overgrown;
+        snprintf(draw->overgrown, sizeof draw->overgrown, "%.*s/%.*s", (int)grown->aggregate_type.length,
+                 (const char *)grown->aggregate_type.bytes, (int)grown->aggregate_id.length,
+                 (const char *)grown->aggregate_id.bytes);
+    } else if (own->has_shrunk) {
+        draw->overgrown[0] = '\0';
+    }
+    return strcmp(draw->seed, old.seed) != 0 || strcmp(draw->overgrown, old.overgrown) != 0;
 }
 
-void gs_draws_forget(struct gs_core *core) {
-    while (core->calls->oldest_draw != NULL) {
-        drop(core->calls, core->calls->oldest_draw);
+int gs_draws_settle(struct gs_core *core, struct gs_command *command, bool may_write) {
+    struct gs_action_call *call = command->request.write.call;
+    struct gs_call_draw *own = &call->progress.draw;
+    if (!own->has_drawn) {
+        return 0;
     }
+    if (own->order != 0) {
+        gs_table_remove(&core->calls->holding, &own->entry);
+    }
+    if (own->order != 0 && core->stats.waiting[GS_WAIT_DRAW] > 0) {
+        gs_waits_wake(core);
+    }
+    own->has_drawn = false;
+    own->order = 0;
+    struct gs_draw draw = make_empty(call);
+    read_record(core, call, &draw);
+    if (!apply_outcome(core, command, &draw)) {
+        return 0;
+    }
+    struct gs_draw *slot = find_slot(core->calls, &draw);
+    if (slot != NULL) {
+        slot->id[0] = '\0';
+    }
+    const int error = may_write ? write_record(core, &draw) : GS_EBUSY;
+    if (error != GS_EBUSY && error != GS_EINVAL) {
+        own->has_written = true;
+        command->progress.write.group = core->log.open.number;
+        return error;
+    }
+    core->calls->unwritten = core->calls->unwritten != NULL ? core->calls->unwritten : calloc(SLOTS, sizeof draw);
+    draw.clock = gs_clocks_hlc(core) + 1;
+    core->calls->unwritten[locate_slot(&draw)] = draw;
+    return 0;
+}
+
+int gs_draws_step(struct gs_core *core, const struct gs_update *update) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && core->calls->open_count > 0 && i < update->answer_count; i++) {
+        struct gs_command *command = update->answers[i];
+        if (command->kind == GS_COMMAND_WRITE && command->request.write.call != NULL) {
+            error = gs_draws_settle(core, command, true);
+        }
+    }
+    return error;
 }
 
 void gs_draws_close(struct gs_core *core) {
-    struct gs_calls *calls = core->calls;
-    gs_draws_forget(core);
-    gs_table_close(&calls->draws);
-    gs_table_close(&calls->holding);
+    free(core->calls->unwritten);
+    gs_table_close(&core->calls->holding);
 }

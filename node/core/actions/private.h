@@ -4,20 +4,22 @@
 
 #include "node/base/table.h"
 
+#include <globalstate/hlc.h>
+
 struct gs_calls {
-    struct gs_table by_key;  /* the first unanswered call with each idempotency key; the commands own the entries */
-    struct gs_table holding; /* by player, the waiting call that holds back writes; the commands own the entries */
-    uint64_t hold_count;     /* the calls that have ever been in `holding` */
-    struct gs_table draws;   /* what failed calls have left (draws.h); owns its entries */
-    struct gs_draw *oldest_draw, *newest_draw;
-    size_t paused_bytes;                     /* the memory of all scouts */
-    uint32_t open_count;                     /* the unanswered calls */
-    uint64_t step_cost;                      /* the cost of the runs in the core's current step */
+    struct gs_table by_key;    /* the first unanswered call with each idempotency key; the commands own the entries */
+    struct gs_table holding;   /* by player, the waiting call that holds back writes; the commands own the entries */
+    uint64_t hold_count;       /* the calls that have ever been in `holding` */
+    struct gs_draw *unwritten; /* NULL, or the owned slots for records that the log could not take (draws.h) */
+    size_t paused_bytes;       /* the memory of all scouts */
+    uint32_t open_count;       /* the unanswered calls */
+    uint64_t step_cost;        /* the cost of the runs in the core's current step */
     uint64_t earlier_check_steps;            /* gs_check_total_steps before the first of those runs */
     const struct gs_call_observer *observer; /* borrowed, or NULL */
     struct {
         bool is_on;
         int64_t seed;
+        gs_hlc since;        /* the records of earlier draws are void */
         uint64_t draws, ids; /* the calls that have drawn, and those that have created aggregates */
     } seeding;
 };

@@ -1,8 +1,9 @@
 #include "node/core/actions/seeding.h"
 
-#include "node/core/actions/draws.h"
 #include "node/core/actions/private.h"
+#include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
+#include "node/model/commands/call.h"
 
 #include <string.h>
 
@@ -10,7 +11,7 @@ void gs_seeding_start(struct gs_core *core, int64_t seed) {
     core->calls->seeding.is_on = true;
     core->calls->seeding.seed = seed;
     core->calls->seeding.draws = 0;
-    gs_draws_forget(core);
+    core->calls->seeding.since = gs_clocks_hlc(core);
 }
 
 static void derive(const struct gs_core *core, const struct gs_action_call *call, const char *purpose, uint64_t number,

@@ -12,7 +12,7 @@
 struct gs_action_call;
 struct gs_core;
 
-/* Also drops the draws that failed calls have left for their players. */
+/* Also voids the draws that failed calls have left for their players. */
 void gs_seeding_start(struct gs_core *core, int64_t seed);
 /* Sets the seed for the draws of the call's next run. */
 void gs_seeding_choose_draws(const struct gs_core *core, const struct gs_action_call *call, uint8_t ret_seed[32]);

@@ -1,6 +1,7 @@
 /* Evicts states from memory, and maintains the metadata that an evicted cell retains. */
 #include "node/core/cold/eviction.h"
 #include "node/base/assertion.h"
+#include "node/base/secret_types.h"
 #include "node/core/cold/backpressure.h"
 #include "node/core/cold/cold.h"
 #include "node/core/cold/private.h"
@@ -39,7 +40,7 @@ static bool is_permanent(struct gs_slice type) {
     struct gs_slice homed;
     return ours && !gs_slice_is(type, GS_VIOLATION_TYPE) && !gs_slice_is(type, GS_TURN_TYPE) &&
            !gs_slice_is(type, GS_ERASURE_TYPE) && !gs_slice_is(type, GS_ERASED_SUBJECT_TYPE) &&
-           !gs_home_names(type, &homed);
+           !gs_slice_is(type, GS_DRAW_TYPE) && !gs_home_names(type, &homed);
 }
 
 uint64_t gs_cold_warm_bytes(const struct gs_core_stats *stats) {

@@ -1,6 +1,6 @@
 /* Who is right? The log at the cut says what both sides should have: the side whose state is something else is at
  * fault. */
-#include "node/base/action_type.h"
+#include "node/base/secret_types.h"
 #include "node/core/compare/compare.h"
 #include "node/core/compare/session.h"
 #include "node/core/compare/verify.h"
@@ -64,8 +64,8 @@ static int describe(struct gs_core *core, const struct gs_comparison *c, const s
     if (error == 0 && item->there_in_full) {
         error = gs_aggregate_decode(item->state.bytes, item->state.length, NULL, &theirs);
     }
-    /* A report does not need the scope admin, so it must not quote the source of an action. */
-    const bool is_secret = strncmp(item->name, GS_ACTION_TYPE "/", sizeof GS_ACTION_TYPE) == 0;
+    /* A report does not need the scope admin, so it must not quote the source of an action, or a seed. */
+    const bool is_secret = gs_type_is_secret(gs_slice_make(item->name, strcspn(item->name, "/")));
     if ((error == 0 && !is_secret) || error == GS_ENOMEM) {
         error = error == 0 ? gs_field_diff(ours, theirs, FIELDS_SHOWN, out) : error;
     } else {

@@ -235,8 +235,8 @@ GATE(deadline) {
 }
 
 GATE(capacity) {
-    const bool waits = (core->log.writer.count > 0 && is_full(core, command->request.write.count)) ||
-                       gs_congestion_holds(core, command);
+    const uint32_t events = command->request.write.call != NULL ? 2 : command->request.write.count; /* see draws.h */
+    const bool waits = (core->log.writer.count > 0 && is_full(core, events)) || gs_congestion_holds(core, command);
     return waits ? gs_gate_wait(command, GS_WAIT_BACKLOG, UINT64_MAX) : GS_GATE_PASS;
 }
 
@@ -514,7 +514,8 @@ static int conclude(struct gs_core *core, struct gs_command *command, const stru
     if (command->request.write.call != NULL && outcome == GS_GATE_WAIT) {
         gs_draws_hold(core, command->request.write.call);
     } else if (command->request.write.call != NULL && outcome >= 0) {
-        gs_draws_settle(core, command); /* before the next command runs, which precedes this one's response */
+        const int error = gs_draws_settle(core, command, true); /* before the next command runs */
+        outcome = error != 0 ? error : outcome;
     }
     if (outcome == GS_GATE_PASS || outcome == GS_GATE_DONE) {
         return attempt->phase == ARRIVE

@@ -27,6 +27,9 @@ struct gs_call_draw {
     uint8_t seed[32];
     const struct gs_write_change *overgrown; /* see gs_write.ret_overgrown */
     bool has_drawn;                          /* one of the runs has drawn for a player */
+    bool is_new;                             /* no earlier call has left `seed` */
+    bool has_shrunk;                         /* the aggregate that an earlier call had overgrown is within its limit */
+    bool has_written;                        /* the call has written a record of draws, which its player pays for */
     bool is_used;                            /* the latest run has drawn */
 };
 

@@ -1,5 +1,6 @@
 #include "node/service/access/budget.h"
 
+#include "node/model/commands/call.h"
 #include "node/service/access/caller.h"
 #include "node/service/access/payer.h"
 #include "node/service/context.h"
@@ -8,7 +9,7 @@ enum {
     WAITING_WRITES_GUARANTEED = 2, /* further writes of a player wait only while half of the places are free */
     STORED_BYTES_PER_US = 10, /* signing, storing, indexing and checkpoints are batched, so their time is estimated */
     OP_BYTES = 32,            /* an estimate of an operation without its value */
-    RECORD_BYTES = 256,       /* an estimate of the event that records a rejection */
+    RECORD_BYTES = 256,       /* an estimate of the event that records a rejection or a draw */
     FREE_GROWTH = 256         /* bytes of each write, so that a chat line or a position is never counted */
 };
 
@@ -71,10 +72,17 @@ static void charge_stored(struct gs_account *account, size_t reserved, const str
     }
 }
 
+static void charge_draw(struct gs_account *account, const struct gs_action_call *call) {
+    if (call != NULL && call->progress.draw.has_written) {
+        gs_account_charge_write(account, RECORD_BYTES);
+    }
+}
+
 static void charge_timer(void *context, struct gs_slice player, uint64_t busy_us, const struct gs_command *command) {
     struct gs_account *account = gs_account_open(context, player);
     if (account != NULL) {
         gs_account_charge_time(account, busy_us);
+        charge_draw(account, command->request.write.call);
         if (command->error == 0 && may_have_written(command)) {
             charge_stored(account, 0, command);
         }
@@ -101,6 +109,7 @@ static int settle_write(struct gs_request *request, struct gs_response *response
     struct gs_account *account = request->budget.account;
     (void)response, (void)fault;
     (void)gs_account_count_writes(account, -1);
+    charge_draw(account, command->request.write.call);
     if (command->error == 0 && command->result.write.items[0].records_rejection) {
         gs_account_charge_write(account, RECORD_BYTES);
         gs_account_charge_time(account, RECORD_BYTES / STORED_BYTES_PER_US);

@@ -7,7 +7,7 @@
 #include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
-#include "node/base/action_type.h"
+#include "node/base/secret_types.h"
 #include "node/model/command.h"
 #include "node/model/render/render.h"
 
@@ -30,13 +30,13 @@ int gs_handle_list_quarantine(struct gs_request *request, struct gs_response *re
     return gs_await_json(request, ask(request, (struct gs_slice){0}));
 }
 
-/* A quarantined batch may be impossible to decode, so its bytes are searched for the type that only `admin` may read.
+/* A quarantined batch may be impossible to decode, so its bytes are searched for a type that only `admin` may read.
  */
-static bool names_action_type(struct gs_slice record) {
-    const size_t length = sizeof GS_ACTION_TYPE - 1;
+static bool names_type(struct gs_slice record, const char *type) {
+    const size_t length = strlen(type);
     bool found = false;
     for (size_t at = 0; at + length <= record.length && !found; at++) {
-        found = gs_slice_is(gs_slice_make(record.bytes + at, length), GS_ACTION_TYPE);
+        found = gs_slice_is(gs_slice_make(record.bytes + at, length), type);
     }
     return found;
 }
@@ -45,7 +45,8 @@ static int show_item(struct gs_request *request, struct gs_response *response, s
     struct gs_command *command = gs_step_result(request);
     struct gs_slice *record = &command->result.quarantine.items[0].record;
     (void)fault;
-    if (!gs_principal_has(request->principal, GS_SCOPE_ADMIN) && names_action_type(*record)) {
+    if (!gs_principal_has(request->principal, GS_SCOPE_ADMIN) &&
+        (names_type(*record, GS_ACTION_TYPE) || names_type(*record, GS_DRAW_TYPE))) {
         record->length = 0;
     }
     response->status = 200;

@@ -1,7 +1,7 @@
 #include "node/service/subscriptions/settings.h"
 
 #include "gossip/identity.h"
-#include "node/base/action_type.h"
+#include "node/base/secret_types.h"
 #include "node/model/command.h"
 #include "node/model/event_types.h"
 #include "node/model/internal_types.h"
@@ -296,7 +296,7 @@ static bool wants_change(const struct gs_queue_settings *settings, const struct 
     if (settings->type_count > 0 ? !is_among(type, settings->types, settings->type_count) : own) {
         return false;
     }
-    if (gs_slice_is(type, GS_ACTION_TYPE)) { /* a subscription's consumers need not have the scope admin */
+    if (gs_type_is_secret(type)) { /* a subscription's consumers need not have the scope admin */
         return false;
     }
     bool covered = !settings->limited;

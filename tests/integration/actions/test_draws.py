@@ -6,6 +6,7 @@ import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+from support import http_client
 from support.builders import assign, increment, op
 from support.calls import NUMBERS, Case, define, history
 from support.cluster import Cluster
@@ -69,6 +70,36 @@ class OneNode(Case):
         rolls = {self.node.call("POST", path, {}, bearer=player("ada")).json["result"] for _ in range(3)}
         self.assertEqual(len(rolls), 3)
 
+    def test_failures_leave_one_record_that_only_an_administrator_can_read(self):
+        path = define(self.node, ROLL + "if args.fails then ctx.reject('no') end", players=True)
+        server = http_client.token(scope="state:read events:read")
+
+        def records(bearer=None):
+            events = succeed(self.node.call("GET", "/events?limit=1000", bearer=bearer)).json["events"]
+            return [event for event in events if "gs.draw" in json.dumps(event)]
+
+        before = len(records())
+        for _ in range(5):
+            self.assertEqual(self.node.call("POST", path, {"fails": True}, bearer=player("ada")).status, 422)
+        [event] = records()[before:]
+        name = "gs.draw/" + event["aggregateId"]
+        seed = self.node.state(name)["seed"]
+        self.assertNotIn(player_id("ada"), json.dumps(event))
+        self.assertNotIn("player:", json.dumps(event))
+        for route in (f"/state/{name}", f"/state/{name}/export", "/state/gs.draw", "/events?limit=1000",
+                      f"/events/{name}", "/events?aggregateType=gs.draw", "/events?eventType=gs.draw"):
+            for bearer in (server, player("ada")):
+                self.assertNotIn(seed.encode(), self.node.call("GET", route, bearer=bearer).body, route)
+        succeed(self.node.call("POST", path, {}, bearer=player("ada")))
+        self.assertEqual(self.node.call("GET", "/state/" + name).status, 404)
+
+    def test_an_erasure_ends_a_failed_draw(self):
+        path = define(self.node, ROLL + "error('rolled ' .. roll)") + "?player=" + player_id("gone")
+        first = {self.node.call("POST", path, {}).json["detail"] for _ in range(2)}
+        succeed(self.node.call("POST", "/subjects/player:gone/erase", {}))
+        second = {self.node.call("POST", path, {}).json["detail"] for _ in range(2)}
+        self.assertEqual((len(first), len(second), len(first | second)), (1, 1, 2))
+
     def test_a_timer_that_fails_keeps_its_draw(self):
         put_schema(self.node, "gate", {})
         fire = define(self.node, ROLL + """if not ctx.read('gate', 'g') then error('rolled ' .. roll) end
@@ -109,6 +140,19 @@ class OneNode(Case):
         both = define(self.node, ROLL + "for _, id in ipairs({'a', 'b'}) do "
                       "ctx.change('wall', id, {set('/text', string.rep('x', 1100))}) end", players=True)
         self.assert_problem(self.node.call("POST", both, {}, bearer=player("ada")), "too_large")
+
+
+class Budget(unittest.TestCase):
+    def test_a_player_pays_for_the_records_of_calls_that_change_nothing(self):
+        with Cluster(PROGRAM, regions=(EU,), GS_PLAYER_WRITE_BYTES="2000", **SETTINGS) as cluster:
+            path = define(cluster[EU], ROLL + "if args.fails then ctx.reject('no') end", players=True)
+
+            def statuses(failures):
+                return [cluster[EU].call("POST", path, {"fails": each}, bearer=player("ada")).status
+                        for each in failures]
+
+            self.assertEqual(statuses([True] * 20), [422] * 20)
+            self.assertEqual(statuses([False, True] * 6)[-1], 429)
 
 
 class Regions(Case):

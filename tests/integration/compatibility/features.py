@@ -8,7 +8,7 @@ from typing import Any
 
 from support.backends import action, apply, revision_of
 from support.builders import assign, creation, event, increment, op, transaction
-from support.cluster import Cluster
+from support.cluster import Cluster, Node
 from support.http_client import token
 from support.players import player, player_id, succeed
 from support.releases import Release
@@ -458,6 +458,22 @@ class Redraws(Feature):
         for node in self.cluster:
             draws = {node.call("POST", "/actions/match?player=" + player_id("ada"), {}).json["detail"] for _ in "ab"}
             test.assertEqual(len(draws), 2)
+
+
+class FailedDraws(Feature):
+    since = "0.9.0"
+    reads = ("/actions/box",)
+
+    def draw(self, node: Node) -> str:
+        return str(node.call("POST", "/actions/box?player=" + player_id("ada"), {}).json["detail"])
+
+    def write(self) -> None:
+        succeed(self.eu.call("PUT", "/actions/box", {"source": action("error(tostring(ctx.random(1 << 50)))")}))
+        succeed(self.eu.call("PUT", "/state/box/ada", {"failure": self.draw(self.eu)}))
+
+    def check(self, test: unittest.TestCase) -> None:
+        for node in self.cluster:
+            test.assertEqual({"failure": self.draw(node)}, node.state("box/ada"))
 
 
 class IntegerKeys(Feature):
