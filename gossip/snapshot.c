@@ -19,7 +19,8 @@ static uint32_t elements_of(enum gs_snapshot_op op) {
     static const uint8_t elements[] = {
         [GS_SNAPSHOT_ASK] = 2,   [GS_SNAPSHOT_ROOT] = 10,   [GS_SNAPSHOT_OPEN] = 3, [GS_SNAPSHOT_NODES] = 3,
         [GS_SNAPSHOT_WANT] = 3,  [GS_SNAPSHOT_CHUNK] = 5,   [GS_SNAPSHOT_PART] = 3, [GS_SNAPSHOT_CORE] = 4,
-        [GS_SNAPSHOT_RANGE] = 5, [GS_SNAPSHOT_RECORDS] = 5, [GS_SNAPSHOT_END] = 3,
+        [GS_SNAPSHOT_RANGE] = 5, [GS_SNAPSHOT_RECORDS] = 5, [GS_SNAPSHOT_END] = 3,  [GS_SNAPSHOT_PAGE] = 2,
+        [GS_SNAPSHOT_KEYS] = 4,
     };
     return elements[op];
 }
@@ -166,6 +167,11 @@ static int read_range(struct gs_reader *reader, struct gs_snapshot *snapshot) {
 static int read_body(struct gs_reader *reader, struct gs_snapshot *snapshot) {
     switch (snapshot->op) {
     case GS_SNAPSHOT_ASK:
+    case GS_SNAPSHOT_PAGE:
+        return reader->error;
+    case GS_SNAPSHOT_KEYS:
+        snapshot->is_last = gs_read_bool(reader);
+        snapshot->body = gs_read_bin(reader, GS_SNAPSHOT_BODY_MAX);
         return reader->error;
     case GS_SNAPSHOT_ROOT:
         return read_root(reader, snapshot);
@@ -203,7 +209,7 @@ int gs_snapshot_decode(struct gs_slice body, struct gs_snapshot *ret_snapshot) {
     gs_reader_init(&reader, body.bytes, body.length);
     reader.nodes_left = (uint32_t)body.length;
     uint32_t elements = gs_read_array(&reader, 10);
-    snapshot.op = (enum gs_snapshot_op)gs_read_u32(&reader, GS_SNAPSHOT_END);
+    snapshot.op = (enum gs_snapshot_op)gs_read_u32(&reader, GS_SNAPSHOT_KEYS);
     snapshot.session = gs_read_uint(&reader);
     if (reader.error == 0 && elements != elements_of(snapshot.op)) {
         gs_reader_fail(&reader, GS_EFORMAT);
@@ -261,6 +267,11 @@ void gs_snapshot_write(const struct gs_snapshot *snapshot, struct gs_buffer *out
     gs_write_uint(out, snapshot->session);
     switch (snapshot->op) {
     case GS_SNAPSHOT_ASK:
+    case GS_SNAPSHOT_PAGE:
+        break;
+    case GS_SNAPSHOT_KEYS:
+        gs_write_bool(out, snapshot->is_last);
+        gs_write_bin(out, snapshot->body.bytes, snapshot->body.length);
         break;
     case GS_SNAPSHOT_ROOT:
         write_root(snapshot, out);

@@ -19,7 +19,9 @@ enum gs_snapshot_op {
     GS_SNAPSHOT_CORE,    /* … */
     GS_SNAPSHOT_RANGE,   /* give me these events of this origin, as records of your log */
     GS_SNAPSHOT_RECORDS, /* … as many as fit; none: I do not have them */
-    GS_SNAPSHOT_END      /* the session is over; from the one who answers: why it cannot go on */
+    GS_SNAPSHOT_END,     /* the session is over; from the one who answers: why it cannot go on */
+    GS_SNAPSHOT_PAGE,    /* requests the next page of the idempotency keys that the parts lack */
+    GS_SNAPSHOT_KEYS     /* that page */
 };
 
 enum gs_snapshot_end {
@@ -63,7 +65,8 @@ struct gs_snapshot {
     struct gs_compare_prefix *prefixes;    /* OPEN; WANT and CHUNK: one; owned */
     struct gs_snapshot_children *children; /* NODES; owned */
     uint32_t part;                         /* PART, CORE: 0 … part_count − 1; from there on those of a leaf */
-    struct gs_slice body;                  /* CHUNK, CORE; borrowed from the message */
+    struct gs_slice body;                  /* CHUNK, CORE, KEYS; borrowed from the message */
+    bool is_last;                          /* KEYS */
     gs_origin origin;                      /* RANGE */
     uint64_t after, until;                 /* RANGE: events after + 1 … until; until 0: as far as there are any */
     struct gs_slice *records;              /* RECORDS: encoded; the array is owned, the bytes are borrowed */

@@ -36,6 +36,7 @@
 #include "node/core/recover.h"
 #include "node/core/rules/unchecked.h"
 #include "node/core/snapshot/bootstrap.h"
+#include "node/core/snapshot/keys.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/snapshot/staged.h"
 #include "node/core/state/cells.h"
@@ -137,7 +138,8 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
         return gs_keep_done(core, event->kept);
     case GS_CORE_REMEMBERED:
         gs_idempotency_handed_out(core, event->remembered);
-        return 0;
+        gs_keys_stored(core, event->remembered);
+        return core->mode.recovering ? 0 : gs_bootstrap_tick(core, update);
     case GS_CORE_RECOVER:
         return gs_core_recover(core, event->record);
     case GS_CORE_NOTE:

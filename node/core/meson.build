@@ -225,6 +225,7 @@ core_lib = static_library(
     'snapshot/bootstrap.c',
     'snapshot/bootstrap_tree.c',
     'snapshot/giving.c',
+    'snapshot/keys.c',
     'snapshot/left_behind.c',
     'snapshot/ranges.c',
     'snapshot/staged.c',

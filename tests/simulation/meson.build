@@ -276,6 +276,14 @@ test('simulation-draws', executable(
   kwargs: unoptimized_test,
 ), suite: 'simulation', timeout: 300)
 
+test('simulation-snapshot-keys', executable(
+  'test_snapshot_keys',
+  files('test_snapshot_keys.c'),
+  link_with: simulation,
+  dependencies: [core, script, test_batches, cmocka],
+  kwargs: unoptimized_test,
+), suite: 'simulation', timeout: 300)
+
 test('simulation-splits', executable(
   'test_splits',
   files('split_clients.c', 'split_feed.c', 'split_model.c', 'splits.c', 'test_splits.c'),

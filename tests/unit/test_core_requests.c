@@ -128,6 +128,30 @@ static void test_only_what_the_log_has_counts(void **state) {
     gs_arena_close(&arena);
 }
 
+/* Returns the first byte of the key that the cursor visits next, or 0. */
+static uint8_t walk(const struct test *test, struct gs_idempotency_cursor *cursor) {
+    struct gs_buffer entry = {0};
+    gs_idempotency_write_next(test->core.core, cursor, 1, &entry);
+    const uint8_t key = entry.length > 0 ? cursor->name[0] : 0;
+    gs_buffer_close(&entry);
+    return key;
+}
+
+static void test_a_walk_continues_after_its_entry_has_left_memory(void **state) {
+    struct test *test = *state;
+    struct gs_idempotency_cursor cursor = {.until = 5};
+    ask_new(test, 1, 8);
+    assert_int_equal(walk(test, &cursor), 1);
+    assert_int_equal(walk(test, &cursor), 2);
+    answer(test, 0);
+    core_tick(&test->core, 2000);
+    collect(test);
+    ask_new(test, 9, 1); /* the first run leaves memory */
+    assert_int_equal(walk(test, &cursor), AT_ONCE + 1);
+    assert_int_equal(walk(test, &cursor), 5);
+    assert_int_equal(walk(test, &cursor), 0);
+}
+
 static int find_kept(void *context, const struct gs_idempotency *key, uint64_t since_mono_ms, bool may_block,
                      struct gs_arena *arena, const struct gs_idempotency_entry **ret_entry) {
     const struct test *test = context;
@@ -245,6 +269,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_retry_replays_the_item_after_a_rejected_one, open_fixture,
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_requests_stay_until_they_are_kept, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_walk_continues_after_its_entry_has_left_memory, open_fixture,
+                                        close_fixture),
         cmocka_unit_test_setup_teardown(test_a_late_write_is_looked_up_again, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_key_that_cannot_be_read_is_not_unused, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_only_what_the_log_has_counts, open_fixture, close_fixture),

@@ -37,6 +37,7 @@ void gs_bootstrap_close(struct gs_core *core) {
     gs_staged_close(&core->bootstrap->staged);
     gs_buffer_close(&core->bootstrap->besides);
     gs_buffer_close(&core->bootstrap->leaf);
+    gs_buffer_close(&core->bootstrap->keys.page);
     free(core->bootstrap->nodes);
 }
 
@@ -66,6 +67,7 @@ static void let_go(struct gs_bootstrap *bootstrap) {
     bootstrap->parts = 0;
     bootstrap->in_parts = false;
     gs_buffer_close(&bootstrap->leaf);
+    gs_buffer_close(&bootstrap->keys.page);
     bootstrap->node_count = 0;
     bootstrap->schemas_requested = 0;
     bootstrap->asked = false;
@@ -199,6 +201,7 @@ static int take_root(struct gs_core *core, const struct gs_peer_state *peer, str
         int error = gs_snapshot_send(bootstrap->link, &end, update);
         return error != 0 ? error : give_up(core, "the log is smaller than a snapshot", update);
     }
+    bootstrap->keys.has_last_page = !gs_keys_are_paged(core, peer);
     bootstrap->root = *answer;
     answer->vector = (struct gs_vector){0};
     bootstrap->phase = GS_BOOTSTRAP_FETCHING;
@@ -288,9 +291,13 @@ static int take_end(struct gs_core *core, enum gs_snapshot_end end, struct gs_up
         bootstrap->phase == GS_BOOTSTRAP_ASKING
             ? "the peer has no capacity for another snapshot, or is not up to date itself"
             : "the peer has ended the transfer, which was idle or needed a state that an erasure has removed";
-    return end == GS_SNAPSHOT_LARGE  ? give_up(core, "the recovery metadata is too large for a snapshot", update)
-           : end == GS_SNAPSHOT_BUSY ? fail(core, busy, 2000)
-                                     : fail(core, "the peer cannot read its log", 2000);
+    return end == GS_SNAPSHOT_LARGE ? give_up(core, "the recovery metadata is too large for a snapshot", update)
+           : end == GS_SNAPSHOT_BUSY
+               ? fail(core, busy, 2000)
+               : fail(core,
+                      bootstrap->question == GS_SNAPSHOT_PAGE ? "the peer cannot read its old idempotency keys"
+                                                              : "the peer cannot read its log",
+                      2000);
 }
 
 int gs_bootstrap_answer(struct gs_core *core, struct gs_peer_state *peer, struct gs_snapshot *answer,
@@ -299,7 +306,8 @@ int gs_bootstrap_answer(struct gs_core *core, struct gs_peer_state *peer, struct
     static const enum gs_snapshot_op answers[] = {[GS_SNAPSHOT_ASK] = GS_SNAPSHOT_ROOT,
                                                   [GS_SNAPSHOT_OPEN] = GS_SNAPSHOT_NODES,
                                                   [GS_SNAPSHOT_WANT] = GS_SNAPSHOT_CHUNK,
-                                                  [GS_SNAPSHOT_PART] = GS_SNAPSHOT_CORE};
+                                                  [GS_SNAPSHOT_PART] = GS_SNAPSHOT_CORE,
+                                                  [GS_SNAPSHOT_PAGE] = GS_SNAPSHOT_KEYS};
     if (!bootstrap->active || !bootstrap->asked || peer->id != bootstrap->link ||
         answer->session != bootstrap->session) {
         return 0;
@@ -314,6 +322,10 @@ int gs_bootstrap_answer(struct gs_core *core, struct gs_peer_state *peer, struct
         error = take_root(core, peer, answer, update);
     } else if (answer->op == GS_SNAPSHOT_CHUNK) {
         error = take_chunk(core, answer, update);
+    } else if (answer->op == GS_SNAPSHOT_KEYS) {
+        error = gs_keys_take_page(&bootstrap->keys, answer)
+                    ? 0
+                    : lies(core, "the peer's idempotency keys are malformed", update);
     } else if (answer->op == GS_SNAPSHOT_CORE) {
         error = bootstrap->in_parts ? take_leaf_part(core, answer, update) : take_part(core, answer, update);
     } else {
@@ -531,6 +543,12 @@ static int go_on(struct gs_core *core, struct gs_update *update) {
     if (bootstrap->phase == GS_BOOTSTRAP_BESIDES) {
         if (memcmp(&bootstrap->parts_hash, &bootstrap->root.parts, GS_HASH_SIZE) != 0) {
             return lies(core, "the parts of the peer's snapshot do not match the signed hash", update);
+        }
+        if (!gs_keys_store_page(core, update)) {
+            return 0;
+        }
+        if (!bootstrap->keys.has_last_page) {
+            return ask(core, &(struct gs_snapshot){.op = GS_SNAPSHOT_PAGE}, update);
         }
         bootstrap->phase = GS_BOOTSTRAP_CONFIRMING;
     }

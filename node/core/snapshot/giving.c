@@ -35,6 +35,7 @@ void gs_giving_free(struct gs_giving *giving) {
         free(giving->erased);
         gs_buffer_close(&giving->besides);
         gs_buffer_close(&giving->large);
+        gs_buffer_close(&giving->keys.entries);
         free(giving);
     }
 }
@@ -77,7 +78,16 @@ int gs_giving_ask(struct gs_core *core, struct gs_peer_state *peer, const struct
     if (c->giving == NULL) {
         return GS_ENOMEM;
     }
+    c->giving->has_pages = gs_keys_are_paged(core, peer);
     return gs_compares_tick(core, update);
+}
+
+/* With pages, the parts need only the keys in memory. A limit above their count makes the journal number them anew,
+ * which closes the gaps that expired entries have left. */
+static uint32_t divide_keys(const struct gs_core *core, struct gs_giving *giving) {
+    const size_t count = gs_idempotency_count(core);
+    giving->keys.memory.until = count > GS_GIVING_KEYS_MAX ? gs_idempotency_last_number(core) - GS_GIVING_KEYS_MAX : 0;
+    return giving->has_pages && count < GS_GIVING_KEYS_MAX ? (uint32_t)count + 1 : GS_GIVING_KEYS_MAX;
 }
 
 int gs_givings_sealed(struct gs_core *core, const struct gs_digest_tree *tree) {
@@ -85,7 +95,7 @@ int gs_givings_sealed(struct gs_core *core, const struct gs_digest_tree *tree) {
     for (int i = 0; error == 0 && i < GS_COMPARES_MAX; i++) {
         struct gs_comparison *c = gs_compares_at(core, i);
         if (c != NULL && c->giving != NULL && c->stage == GS_COMPARING_TREE && !c->giving->written) {
-            error = gs_giving_write(core, tree, &c->giving->besides);
+            error = gs_giving_write(core, tree, divide_keys(core, c->giving), &c->giving->besides);
             c->giving->written = true;
             c->giving->lacks_keys = error == GS_EIO;
             error = error == GS_EIO ? 0 : error;
@@ -355,6 +365,19 @@ static int answer_part(const struct gs_comparison *c, const struct gs_snapshot *
     return error;
 }
 
+static int answer_page(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
+    struct gs_buffer page = {0};
+    const int outcome = gs_keys_write_page(core, &c->giving->keys, &c->cut, &page);
+    const struct gs_snapshot keys = {.op = GS_SNAPSHOT_KEYS,
+                                     .session = c->session,
+                                     .is_last = outcome == GS_ENOTFOUND,
+                                     .body = gs_slice_make(page.bytes, page.length)};
+    const int error = outcome == 0 || keys.is_last ? gs_snapshot_send(c->peer, &keys, update)
+                                                   : end_giving(core, c, GS_SNAPSHOT_DAMAGED, update);
+    gs_buffer_close(&page);
+    return error;
+}
+
 static struct gs_comparison *find(struct gs_core *core, gs_peer peer, uint64_t session) {
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
         struct gs_comparison *c = gs_compares_at(core, i);
@@ -385,6 +408,9 @@ int gs_giving_question(struct gs_core *core, struct gs_peer_state *peer, const s
         return 0; /* one question at a time, and chunks that wait for it */
     }
     c->deadline_mono_ms = core->mono_ms + GS_COMPARE_IDLE_MS;
+    if (question->op == GS_SNAPSHOT_PAGE) {
+        return answer_page(core, c, update);
+    }
     if (question->op == GS_SNAPSHOT_OPEN) {
         return answer_open(c, question, update);
     }
@@ -392,9 +418,9 @@ int gs_giving_question(struct gs_core *core, struct gs_peer_state *peer, const s
 }
 
 /* Everything, not only what no keep has yet; and attested, whether our own log needs that or not. */
-int gs_giving_write(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_buffer *out) {
+int gs_giving_write(struct gs_core *core, const struct gs_digest_tree *tree, uint32_t keys_max, struct gs_buffer *out) {
     struct gs_keep keep = {0};
-    int error = gs_checkpoint_write_snapshot(core, tree, GS_GIVING_KEYS_MAX, &keep);
+    int error = gs_checkpoint_write_snapshot(core, tree, keys_max, &keep);
     struct gs_buffer remains = {0};
     gs_expiry_list_write(core, true, &remains);
     const bool has_remains = remains.length > 0;

@@ -11,13 +11,14 @@
 
 #include "gossip/snapshot.h"
 #include "node/core/compare/compare.h"
+#include "node/core/snapshot/keys.h"
 
 struct gs_cell;
 
 enum {
     GS_GIVINGS_MAX = 4,
     GS_GIVING_BESIDES_MAX = 64 * 1024 * 1024, /* of what a start needs besides the states */
-    GS_GIVING_KEYS_MAX = 400000               /* idempotency keys, the newest */
+    GS_GIVING_KEYS_MAX = 400000               /* the most idempotency keys in the parts; see keys.h */
 };
 
 struct gs_giving_leaf {
@@ -35,9 +36,11 @@ struct gs_giving_erased {
 };
 
 struct gs_giving {
-    bool written;                                     /* `besides` is */
-    bool lacks_keys;                                  /* some idempotency keys could not be read for it */
-    struct gs_buffer besides;                         /* owned; see gs_giving_write */
+    bool written;             /* `besides` is */
+    bool lacks_keys;          /* some idempotency keys could not be read for it */
+    struct gs_buffer besides; /* owned; see gs_giving_write */
+    bool has_pages;           /* the receiver will request the keys that `besides` lacks */
+    struct gs_keys_sender keys;
     gs_hash root_hash;                                /* names the snapshot in its chunks */
     struct gs_compare_prefix next[GS_SNAPSHOT_AHEAD]; /* chunks that were asked for meanwhile, the oldest first */
     uint32_t next_count;
@@ -72,7 +75,7 @@ void gs_giving_free(struct gs_giving *giving);
 
 /* What a start needs besides the states, as one canonical array: [checkpoint, (first, last, entries) of each journal].
  * The bytes of GS_NOTE_REMAINS are a further member, unless they are empty. */
-int gs_giving_write(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_buffer *out);
+int gs_giving_write(struct gs_core *core, const struct gs_digest_tree *tree, uint32_t keys_max, struct gs_buffer *out);
 
 /* The same read back; borrowed from the bytes. GS_EFORMAT. */
 struct gs_besides {

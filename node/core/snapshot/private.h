@@ -3,6 +3,7 @@
 #define GS_NODE_CORE_SNAPSHOT_PRIVATE_H
 
 #include "node/core/snapshot/bootstrap.h"
+#include "node/core/snapshot/keys.h"
 #include "node/core/snapshot/left_behind.h"
 
 enum { GS_BOOTSTRAP_TYPES_MAX = 256 /* the number of types whose schemas are fetched early */ };
@@ -43,6 +44,7 @@ struct gs_bootstrap {
     struct gs_buffer leaf; /* owned: the parts received so far of an aggregate that arrives in parts */
     uint32_t leaf_parts;
     gs_hash parts_hash;
+    struct gs_keys_receiver keys;
     /* True once a member other than the sender has confirmed the snapshot's digest. */
     bool confirmed;
     /* A second member was asked to confirm the digest, and has not responded. A repeated request has the same session,

@@ -132,6 +132,7 @@ int gs_snapshot_message(struct gs_core *core, struct gs_peer_state *peer, struct
     case GS_SNAPSHOT_OPEN:
     case GS_SNAPSHOT_WANT:
     case GS_SNAPSHOT_PART:
+    case GS_SNAPSHOT_PAGE:
         error = gs_giving_question(core, peer, &snapshot, update);
         break;
     case GS_SNAPSHOT_END:
@@ -145,6 +146,7 @@ int gs_snapshot_message(struct gs_core *core, struct gs_peer_state *peer, struct
     case GS_SNAPSHOT_NODES:
     case GS_SNAPSHOT_CHUNK:
     case GS_SNAPSHOT_CORE:
+    case GS_SNAPSHOT_KEYS:
         core->bootstrap->bytes += core->bootstrap->active ? body.length : 0;
         error = gs_bootstrap_answer(core, peer, &snapshot, update);
         break;

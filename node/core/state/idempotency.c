@@ -482,6 +482,19 @@ void gs_idempotency_write_journal(const struct gs_core *core, uint64_t after, ui
     }
 }
 
+/* Entries leave oldest first, so if the last visited one is gone, all remaining ones are newer. */
+void gs_idempotency_write_next(const struct gs_core *core, struct gs_idempotency_cursor *cursor, size_t bytes,
+                               struct gs_buffer *out) {
+    const struct gs_idempotency_entry *entry = (const struct gs_idempotency_entry *)gs_table_find(
+        &core->idempotency->table, gs_slice_make(cursor->name, sizeof cursor->name));
+    entry = entry != NULL && entry->number == cursor->number ? entry->newer : core->idempotency->oldest;
+    for (; entry != NULL && entry->number <= cursor->until && out->length < bytes; entry = entry->newer) {
+        gs_idempotency_write(entry, out);
+        cursor->number = entry->number;
+        memcpy(cursor->name, entry->name, sizeof cursor->name);
+    }
+}
+
 int gs_idempotency_restore_numbered(struct gs_core *core, uint64_t number, struct gs_reader *reader) {
     GS_ASSERT(number > 0);
     core->idempotency->number = number - 1;

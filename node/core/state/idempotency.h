@@ -22,6 +22,12 @@ struct gs_update;
  * because its event was removed from the log. Only the runtime's files contain such entries. */
 #define GS_IDEMPOTENCY_REVOKED UINT64_MAX
 
+/* Names one of the runtime's files. They are ordered by these members. */
+struct gs_key_file {
+    uint64_t newest_ms; /* the time of its newest entry */
+    uint64_t number;
+};
+
 /* The core's own access to the stored entries, for the rare cases that the lookup before a write does not cover. */
 struct gs_key_files {
     void *context;
@@ -34,6 +40,16 @@ struct gs_key_files {
     /* Appends about `count` of the newest valid entries to `out`, oldest first. Returns their number. If some
      * cannot be read, `out->failed` is GS_EIO. */
     uint32_t (*read_newest)(void *context, uint32_t count, struct gs_buffer *out);
+    /* Advances `*file`, which is zeroed at first, and appends all entries of that file, including revocations. Returns
+     * 0, GS_ENOTFOUND if there is no further file, or GS_EIO if it cannot be read. */
+    int (*read_next)(void *context, struct gs_key_file *file, struct gs_buffer *out);
+};
+
+/* A walk over the entries in memory, oldest first, during which entries may leave. Only `until` is set at first. */
+struct gs_idempotency_cursor {
+    uint64_t until;  /* the number of the last entry to visit */
+    uint64_t number; /* this and `name` are those of the entry that was visited last */
+    uint8_t name[20];
 };
 
 /* The old idempotency entries that the core is passing to the runtime, which stores them so that they can leave
@@ -134,6 +150,9 @@ void gs_idempotency_close(struct gs_core *core);
  * instead, including stored ones. */
 void gs_idempotency_write_journal(const struct gs_core *core, uint64_t after, uint32_t newest,
                                   struct gs_keep_entries *journal);
+/* Appends the cursor's next entries until `out` has at least `bytes`. */
+void gs_idempotency_write_next(const struct gs_core *core, struct gs_idempotency_cursor *cursor, size_t bytes,
+                               struct gs_buffer *out);
 /* Decodes an idempotency entry from a checkpoint, and adds it to the core with the serial number `number`. Returns 0,
  * GS_ENOMEM, or a decoding error. */
 int gs_idempotency_restore_numbered(struct gs_core *core, uint64_t number, struct gs_reader *reader);

@@ -17,7 +17,7 @@
 /* Moves files in both directions, and logs that. Call it after gs_old_requests_read_list and gs_request_copies_fetch,
  * and before an upload. Returns 0, or GS_ESTORE with a `problem` if the store is unavailable. */
 int gs_foreign_requests_sort(struct gs_old_requests *requests, struct gs_store *store, struct gs_problem *problem);
-/* Takes back the files whose events a snapshot covers, because it has only the newest keys. */
+/* Takes back the files whose events a snapshot covers, because its sender may lack their keys. */
 void gs_foreign_requests_reclaim(struct gs_old_requests *requests, const struct gs_vector *heads);
 /* Deletes the foreign files that have expired. */
 void gs_foreign_requests_expire(struct gs_old_requests *requests);

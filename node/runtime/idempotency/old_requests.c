@@ -163,6 +163,28 @@ static uint32_t read_newest(void *context, uint32_t count, struct gs_buffer *out
     return count;
 }
 
+static int append_entry(void *context, struct gs_slice entry) {
+    gs_buffer_append(context, entry.bytes, entry.length);
+    return 0;
+}
+
+/* A file that is removed between the two steps is no longer needed. */
+static int read_next(void *context, struct gs_key_file *file, struct gs_buffer *out) {
+    struct gs_old_requests *requests = context;
+    struct gs_run_name name = {.newest_ms = file->newest_ms, .number = file->number};
+    struct gs_request_run run;
+    if (!gs_old_requests_next(requests, 0, &name)) {
+        return GS_ENOTFOUND;
+    }
+    *file = (struct gs_key_file){.newest_ms = name.newest_ms, .number = name.number};
+    if (gs_request_run_open(requests->path, &name, !requests->accepts_loss, &run) != 0) {
+        return !requests->accepts_loss && change_flags(requests, &name, GS_RUN_UNREADABLE, true) ? GS_EIO : 0;
+    }
+    const int error = gs_request_run_visit(&run, append_entry, out);
+    gs_request_run_close(&run);
+    return error;
+}
+
 /* Fills the empty set. Returns 0 or GS_ENOMEM. */
 static int list_folder(struct gs_old_requests *requests) {
     DIR *folder = opendir(requests->path);
@@ -205,7 +227,8 @@ struct gs_old_requests *gs_old_requests_open(const char *path, uint64_t keep_ms,
     snprintf(requests->path, sizeof requests->path, "%s", path);
     requests->keep_ms = keep_ms;
     requests->accepts_loss = accepts_loss;
-    requests->files = (struct gs_key_files){.context = requests, .find = find, .read_newest = read_newest};
+    requests->files =
+        (struct gs_key_files){.context = requests, .find = find, .read_newest = read_newest, .read_next = read_next};
     pthread_mutex_init(&requests->adding, NULL);
     pthread_rwlock_init(&requests->lock, NULL);
     char indexes[PATH_MAX];

@@ -89,6 +89,9 @@ class LateRetries(unittest.TestCase):
         other.start()
         wait_for("the snapshot", lambda: "snapshot_taken" in other.log() and other.ready())
         self.expect_replays(["early"])
+        other.kill()
+        other.start()
+        self.expect_replays(["early"])
 
     def test_a_damaged_file_harms_nothing_else(self):
         self.reward(self.node, "reward")
