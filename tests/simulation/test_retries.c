@@ -89,7 +89,7 @@ static void earn(struct sim_world *world, uint32_t node, const char *id, uint32_
 }
 
 /* Returns true if the retry was rejected entirely. */
-static bool play_round(struct sim_world *world, struct sim_rng *rng, uint8_t round) {
+static bool play_round(struct sim_world *world, struct sim_rng *rng, uint32_t round) {
     struct purchase purchase = {.key = (uint8_t)(round + 1), .count = 1 + (uint32_t)sim_below(rng, ITEMS_MAX)};
     const uint32_t node = (uint32_t)sim_below(rng, NODES);
     const uint32_t late_node = (uint32_t)sim_below(rng, NODES);
@@ -125,7 +125,7 @@ static void test_a_delayed_attempt_gets_the_results_of_its_retry(void **state) {
         print_message("seed %llu\n", (unsigned long long)seed);
         struct sim_world *world = sim_sessions_open_seeded(seed, NODES);
         struct sim_rng rng = {.state = seed};
-        for (uint8_t round = 0; round < ROUNDS; round++) {
+        for (uint32_t round = 0; round < ROUNDS; round++) {
             rejected += play_round(world, &rng, round) ? 1 : 0;
         }
         await_agreement(world);
