@@ -1,5 +1,6 @@
 /* Computes the operations that lead from the real state to its twin. */
 #include "crdt/aggregate/inverse.h"
+#include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
 #include "crdt/twin/impl.h"
 #include "crdt/types/elements.h"
@@ -71,9 +72,30 @@ static int invert_counter(void *context, const union gs_store *now, bool alive, 
     return error;
 }
 
-/* True if the field stays when it is emptied. */
-static bool is_created(const struct gs_field *field) {
-    return field->type == GS_TYPE_MAP ? field->store.map->presence.count > 0 : field->presence != NULL;
+/* Returns 0 if the field that `creation` makes is absent, 2 if it stays when it is emptied, and otherwise 1. */
+static int rate_presence(const struct gs_dot_map *root, const struct gs_change *creation) {
+    if (creation->path.depth == 0) {
+        return gs_root_is_alive(root) ? 1 + (root->presence.count > 0) : 0;
+    }
+    const struct gs_field *field = gs_dot_map_shown_at(root, &creation->path);
+    if (field == NULL || !gs_type_has(field->type, GS_TRAIT_COLLECTION)) {
+        return 0;
+    }
+    return 1 + (field->type == GS_TYPE_MAP ? field->store.map->presence.count > 0 : field->presence != NULL);
+}
+
+/* No operation removes only the presence of a field. A map that was created with members is an object, whose remains
+ * gs_twin_visit_places reports. */
+static void doubt_creations(struct gs_twin *twin, const struct gs_delta *delta, const struct gs_aggregate *now) {
+    for (const struct gs_change *change = delta->changes; change < delta->changes + delta->count; change++) {
+        const struct gs_path *path = &change->path;
+        const bool is_filled = change + 1 < delta->changes + delta->count && change[1].path.depth > path->depth &&
+                               gs_path_compare(&(struct gs_path){path->depth, change[1].path.names}, path) == 0;
+        if ((change->kind == GS_OP_CREATE || (change->kind == GS_OP_MAKE_MAP && !is_filled)) &&
+            rate_presence(&twin->merged->root, change) == 1 && rate_presence(&now->root, change) == 2) {
+            gs_twin_doubt(twin, path, "creation_kept");
+        }
+    }
 }
 
 static bool has_restored_long_element(const struct gs_field *set, const struct gs_field *real) {
@@ -86,25 +108,19 @@ static bool has_restored_long_element(const struct gs_field *set, const struct g
     return any;
 }
 
-/* Records the fields below the first `depth` names that no operation can give the twin's exact state, or in which a
- * later event may have had an attempt that the history lacks. */
-static void doubt_fields(struct gs_twin *twin, const struct gs_dot_map *map, const struct gs_aggregate *now,
-                         struct gs_slice *names, uint32_t depth) {
+/* Records the sets below the first `depth` names in which a later event may have had an attempt that was too long. */
+static void doubt_sets(struct gs_twin *twin, const struct gs_dot_map *map, const struct gs_aggregate *now,
+                       struct gs_slice *names, uint32_t depth) {
     const struct gs_path path = {depth + 1, names};
     for (const struct gs_field *f = NULL; (f = gs_level_next_shown(map, f, depth)) != NULL;) {
         names[depth] = gs_field_name(f);
         if (!gs_twin_is_touched(twin, names[0])) {
             continue;
         }
-        const struct gs_field *real = gs_dot_map_field_at(&now->root, &path, f->type);
-        if (f->type == GS_TYPE_SET && twin->has_rerun && has_restored_long_element(f, real)) {
+        if (f->type == GS_TYPE_SET && has_restored_long_element(f, gs_dot_map_field_at(&now->root, &path, f->type))) {
             gs_twin_doubt(twin, &path, "long_value");
-        }
-        if (real != NULL && gs_type_has(f->type, GS_TRAIT_COLLECTION) && !is_created(f) && is_created(real)) {
-            gs_twin_doubt(twin, &path, "creation_kept");
-        }
-        if (f->type == GS_TYPE_MAP && path.depth < GS_PATH_DEPTH_MAX) {
-            doubt_fields(twin, f->store.map, now, names, depth + 1);
+        } else if (f->type == GS_TYPE_MAP && path.depth < GS_PATH_DEPTH_MAX) {
+            doubt_sets(twin, f->store.map, now, names, depth + 1);
         }
     }
 }
@@ -124,11 +140,13 @@ int gs_twin_finish(struct gs_twin *twin, const struct gs_aggregate *now, struct 
     }
     struct gs_twin_entry last = {.delta = &(struct gs_delta){.seq = 1}};
     struct gs_rerun run = {.twin = twin, .entry = &last, .state = twin->merged, .real = &now->root};
-    struct gs_slice names[GS_PATH_DEPTH_MAX];
-    doubt_fields(twin, &twin->merged->root, now, names, 0);
-    if (gs_root_is_alive(&twin->merged->root) && twin->merged->root.presence.count == 0 &&
-        now->root.presence.count > 0) {
-        gs_twin_doubt(twin, &(struct gs_path){0}, "creation_kept");
+    for (uint32_t i = 0; i < twin->count; i++) {
+        if (twin->entries[i].is_omitted) {
+            doubt_creations(twin, twin->entries[i].delta, now);
+        }
+    }
+    if (twin->has_rerun) {
+        doubt_sets(twin, &twin->merged->root, now, (struct gs_slice[GS_PATH_DEPTH_MAX]){0}, 0);
     }
     list_increments(twin);
     const bool is_settled = gs_twin_check(twin, gs_rerun_settle_rights(&run, problem));
