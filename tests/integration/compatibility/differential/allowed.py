@@ -1,9 +1,10 @@
 """The differences from the previous release that its changelog permits. README.md explains how to add one."""
-from typing import Callable, NamedTuple
+from typing import Any, Callable, NamedTuple
 
-from comparison import Difference
+from comparison import ABSENT, Difference
 from episode import Episode
 from observer import Request
+from support.builders import assign, op
 
 
 class Allowed(NamedTuple):
@@ -11,6 +12,35 @@ class Allowed(NamedTuple):
     matches: Callable[[Request, Difference], bool]
     example: Callable[[Episode], None]  # an episode in which the difference must occur
     diverges: bool = False  # the nodes store different data after such a write, so a random episode ends
+    applies: Callable[[Any], bool] = lambda _: True  # to the current program's observation
 
 
-ALLOWED: tuple[Allowed, ...] = ()
+def cancel_last(episode):
+    episode.send(Request("POST", episode.url() + "/rollback", {"events": [episode.events["ada"][-1]["eventId"]]}))
+
+
+def put_from_before_a_rollback(episode):
+    base = episode.put({"name": "ada", "title": "sir"})["headers"]["etag"]
+    episode.patch(op("unset", "/title"))
+    cancel_last(episode)
+    episode.put({"name": "ada"}, headers={"Base-Version": base})
+
+
+def canceled_creation(episode):
+    episode.patch(op("add", "/items", value="sword"))
+    episode.patch(assign("/items", []))
+    cancel_last(episode)
+
+
+def adds_places(_, difference):
+    old, new = ([] if each == ABSENT else each for each in (difference.old, difference.new))
+    return difference.path.endswith("/uncertain") and old == [
+        each for each in new if each in old or each["reason"] not in ("creation_kept", "long_value", "older_base")]
+
+
+ALLOWED: tuple[Allowed, ...] = (
+    Allowed("removes a value that a rollback has restored", lambda request, _: "Base-Version" in request.headers,
+            put_from_before_a_rollback, diverges=True,
+            applies=lambda new: "a rollback has restored" in new.get("response", {}).get("body", {}).get("detail", "")),
+    Allowed("names more places", adds_places, canceled_creation),
+)

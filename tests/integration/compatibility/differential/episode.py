@@ -30,7 +30,7 @@ class Episode:
     def compare(self, request, old, new):
         found = list(self.comparison.differences(old, new))
         for entry in self.allowed:
-            if permitted := [each for each in found if entry.matches(request, each)]:
+            if permitted := [each for each in found if entry.matches(request, each) and entry.applies(new)]:
                 self.used.add(entry)
                 self.has_diverged |= entry.diverges and (has_written(old) or has_written(new))
                 found = [each for each in found if each not in permitted]
