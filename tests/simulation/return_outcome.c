@@ -80,20 +80,16 @@ static void write_sum(struct gs_slice value, struct gs_buffer *out) {
     gs_buffer_printf(out, "squares %lld", squares);
 }
 
-static void write_map(struct gs_slice value, bool omits_empty, struct gs_buffer *out) {
+static void write_map(struct gs_slice value, struct gs_buffer *out) {
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0; left--) {
         const struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
         const struct gs_slice member = gs_skip_value(&reader);
         const bool is_map = gs_value_kind(member) == GS_KIND_MAP;
-        const size_t start = out->length;
         gs_buffer_printf(out, " %.*s=", (int)name.length, (const char *)name.bytes);
-        const size_t named = out->length;
         if (is_map) {
-            write_map(member, omits_empty, out);
-        } else if (omits_empty && member.length == 1 && gs_value_kind(member) == GS_KIND_ARRAY) {
-            out->length = named;
+            write_map(member, out);
         } else if (name.bytes[0] == 'l') {
             write_list(member, SIM_CUT_OFF, out);
             write_list(member, SIM_MAJORITY, out);
@@ -102,32 +98,28 @@ static void write_map(struct gs_slice value, bool omits_empty, struct gs_buffer 
         } else {
             gs_json_write(member, out);
         }
-        out->length = omits_empty && out->length == named ? start : out->length;
     }
 }
 
-/* In an aggregate with omitted writes, an empty collection counts as absent unless `is_exact`. */
-static void write_state(enum sim_target target, const struct gs_aggregate *aggregate, bool is_exact,
-                        struct gs_buffer *out) {
+static void write_state(enum sim_target target, const struct gs_aggregate *aggregate, struct gs_buffer *out) {
     struct gs_buffer value = {0};
     gs_buffer_printf(out, "%s/%s:", sim_target_type(target), sim_target_id(target));
     if (aggregate != NULL) {
         assert_int_equal(gs_aggregate_write_value(aggregate, &value), 0);
-        write_map(slice_of(&value), !is_exact && target <= SIM_MIXED_TOO, out);
+        write_map(slice_of(&value), out);
     }
     gs_buffer_byte(out, '\n');
     gs_buffer_close(&value);
 }
 
-void sim_outcome_write_states(struct sim_world *world, uint32_t node, unsigned omitted_targets, bool is_exact,
-                              struct gs_buffer *out) {
+void sim_outcome_write_states(struct sim_world *world, uint32_t node, unsigned omitted_targets, struct gs_buffer *out) {
     struct gs_core *core = world->nodes[node].core;
     for (enum sim_target target = 0; target < SIM_TARGETS; target++) {
         struct gs_cell *cell = gs_cell_find(core, text(sim_target_type(target)), text(sim_target_id(target)));
         assert_true(cell == NULL || gs_cold_fetch(core, cell) == 0);
         write_state(target,
                     cell != NULL && cell->listed && (omitted_targets >> target & 1U) == 0 ? cell->aggregate : NULL,
-                    is_exact, out);
+                    out);
     }
 }
 
@@ -147,7 +139,7 @@ void sim_outcome_write_past(struct sim_world *world, uint32_t node, uint64_t ms,
             assert_int_equal(gs_past_rebuild(&past, gs_cell_type(cell), gs_cell_id(cell), &point, &state, &problem), 0);
         }
         gs_buffer_text(out, "past ");
-        write_state(target, state.aggregate, false, out);
+        write_state(target, state.aggregate, out);
         gs_past_state_close(&state);
     }
     past.reader->methods->close(past.reader);

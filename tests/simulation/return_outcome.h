@@ -14,8 +14,7 @@ struct sim_step_event {
 struct gs_head sim_outcome_resolve(struct sim_world *world, uint32_t node, struct gs_head id);
 
 /* Each of these appends lines of text. */
-void sim_outcome_write_states(struct sim_world *world, uint32_t node, unsigned omitted_targets, bool is_exact,
-                              struct gs_buffer *out);
+void sim_outcome_write_states(struct sim_world *world, uint32_t node, unsigned omitted_targets, struct gs_buffer *out);
 /* Names each violating event by its step. */
 void sim_outcome_write_violations(struct sim_world *world, uint32_t node, const struct sim_step_event *events,
                                   struct gs_buffer *out);

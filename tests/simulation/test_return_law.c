@@ -397,7 +397,7 @@ static void describe(struct run *run, uint64_t past_ms) {
         return;
     }
     sim_check_agreement(world);
-    sim_outcome_write_states(world, SIM_VICTIM, run->exempt, is_scripted, &run->outcome);
+    sim_outcome_write_states(world, SIM_VICTIM, run->exempt, &run->outcome);
     if ((run->exempt & 1U << SIM_COMPENSATED) == 0) {
         sim_outcome_write_violations(world, SIM_VICTIM, run->events, &run->outcome);
     }
