@@ -15,6 +15,8 @@
 enum { PATIENCE_MS = 120000, WAIT_MS = 10000, REVIEWS_MAX = 5 };
 enum outcome { UNKNOWN, REPEATED, RETRIED, HELD, REJECTED };
 
+static struct gs_review_memo memos[GS_REVIEW_MEMOS]; /* of the current pass */
+
 static struct gs_command *call(struct sim_world *world, struct gs_command *command) {
     sim_session_submit(world, SIM_VICTIM, command);
     for (int ms = 0; command->owner != NULL && !world->failed && ms < PATIENCE_MS; ms++) {
@@ -32,7 +34,7 @@ static void review(struct sim_world *world, struct gs_repeat *repeat) {
                                  .origin_count = origins->result.origins.count,
                                  .defers_versions = true};
     assert_int_equal(past.reader->methods->begin(past.reader), 0);
-    assert_int_equal(gs_past_review_repeat(&past, repeat), 0);
+    assert_int_equal(gs_past_review_repeat(&past, memos, repeat), 0);
     past.reader->methods->close(past.reader);
     gs_command_free(origins);
 }
@@ -119,6 +121,7 @@ static enum outcome repeat_one(struct pass *pass, struct gs_repeat *repeat) {
 
 static void run_pass(struct pass *pass) {
     struct gs_forks_request request = {.plans_repeat = true};
+    memset(memos, 0, sizeof memos);
     for (bool has_more = true; has_more && !pass->world->failed;) {
         struct gs_command *plan = gs_command_new(GS_COMMAND_FORKS);
         plan->request.forks = request;

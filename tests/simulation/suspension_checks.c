@@ -21,7 +21,8 @@ struct acknowledged {
     struct gs_head event;
     uint64_t at_ms;
     bool is_plain;
-    uint32_t copies; /* the events of its request in the final log */
+    bool follows_loss; /* its region may have lost an earlier spending from its purse, on which its `create` depends */
+    uint32_t copies;   /* the events of its request in the final log */
 };
 
 static bool same_key(const gs_public_key *a, const gs_public_key *b) {
@@ -225,14 +226,27 @@ static void check_write(struct sim_world *world, const struct acknowledged *writ
     if (!is_kept && !write->is_plain && write->copies > 0) {
         wrong = "was applied again";
     } else if (!is_kept && sim_judges(world, check, has_lost_disk ? "the region has lost its disk since" : NULL)) {
-        wrong = write->is_plain ? (write->copies == 0 ? "is not merged" : NULL)
-                                : (is_listed(world, write) ? NULL : "is not listed");
+        wrong = write->is_plain
+                    ? (write->copies > 0 || (write->follows_loss && is_listed(world, write)) ? NULL : "is not merged")
+                    : (is_listed(world, write) ? NULL : "is not listed");
     }
     if (wrong != NULL) {
         sim_fail(world, "%s: the lost event %02x%02x:%llu of node %u %s", sim_floors[check].name,
                  write->event.origin.bytes[0], write->event.origin.bytes[1], (unsigned long long)write->event.seq,
                  write->node, wrong);
     }
+}
+
+static bool follows_loss(const struct sim_world *world, const struct census *census,
+                         const struct sim_play_request *request) {
+    bool follows = false;
+    for (uint32_t i = 1; !follows && i < world->play->count; i++) {
+        const struct sim_play_request *other = &world->play->requests[i];
+        follows = (other->kind == SIM_PLAY_SPEND || other->kind == SIM_PLAY_DRAW) && other->node == request->node &&
+                  other->outcome != SIM_PLAY_REJECTED && other->sent_ms <= request->ended_ms &&
+                  census->events[i] == 0 && strcmp(other->id, request->id) == 0;
+    }
+    return follows;
 }
 
 static void check_request(struct sim_world *world, const struct census *census, uint32_t number) {
@@ -248,6 +262,7 @@ static void check_request(struct sim_world *world, const struct census *census, 
                                            .event = request->event,
                                            .at_ms = request->ended_ms,
                                            .is_plain = request->kind <= SIM_PLAY_REWARD,
+                                           .follows_loss = events == 0 && follows_loss(world, census, request),
                                            .copies = events};
         check_write(world, &write, request->kind == SIM_PLAY_STORE);
     }

@@ -161,6 +161,7 @@ const struct sim_play_request *sim_play_send(struct sim_world *world, uint32_t n
     }
     struct sim_play_request *request = &world->play->requests[number];
     *request = (struct sim_play_request){.kind = kind, .node = node, .sent_ms = world->now_ms};
+    (void)snprintf(request->id, sizeof request->id, "%s", id);
     if (world->nodes[node].core == NULL) {
         return request;
     }

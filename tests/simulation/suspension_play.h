@@ -26,6 +26,7 @@ enum sim_play_kind {
 struct sim_play_request {
     enum sim_play_kind kind;
     uint32_t node;
+    char id[SIM_PLAY_ID_SIZE];
     struct gs_command *command; /* owned while the node has it, and otherwise NULL */
     enum { SIM_PLAY_UNCERTAIN, SIM_PLAY_ACKNOWLEDGED, SIM_PLAY_REJECTED } outcome;
     struct gs_head event; /* if it is acknowledged */

@@ -19,6 +19,7 @@
 #include "node/core/home/home.h"
 #include "node/core/replica.h"
 #include "node/core/state/erasure.h"
+#include "node/model/event_types.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
 #include "tests/simulation/options.h"
@@ -412,6 +413,18 @@ static bool has_truncated_log(struct run *run) {
     return run->world->nodes[SIM_VICTIM].disk.base.position > 0;
 }
 
+struct expiry_search {
+    uint64_t since_ms;
+    bool is_found;
+};
+
+static void note_expiry(void *context, const gs_origin *origin, const struct gs_event *event) {
+    struct expiry_search *search = context;
+    (void)origin;
+    search->is_found |=
+        gs_hlc_ms(event->clock) >= search->since_ms && gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE);
+}
+
 static void run_episode(struct run *run, uint32_t episode) {
     for (uint32_t i = 0; i < STEPS_BEFORE; i++) {
         take_step(run, episode, 0);
@@ -424,6 +437,7 @@ static void run_episode(struct run *run, uint32_t episode) {
     const uint32_t restart_at = varies(&run->rng, 15) ? STEPS_MUTE + (uint32_t)sim_below(&run->rng, 20) : STEPS_CUT;
     const uint32_t past_at = (uint32_t)sim_below(&run->rng, STEPS_CUT);
     uint64_t past_ms = 0;
+    struct expiry_search expiry = {.since_ms = sim_wall_ms(run->world)};
     run->is_away = run->suspends;
     run->version_at_cut = expiring_version_at_heir(run);
     fail_victim(run, varies(&run->rng, 30) ? SIM_MUTE : SIM_ISOLATED);
@@ -444,6 +458,10 @@ static void run_episode(struct run *run, uint32_t episode) {
     pass(run, EXPIRY_MS);
     if (run->suspends) {
         await(run, is_suspended, STEP_MS, "the suspension");
+    }
+    if (run->suspends) { /* `pass` misses an announcement that the deletion follows at once */
+        sim_disk_visit(run->world, &run->world->nodes[SIM_HEIR].disk, note_expiry, &expiry);
+        run->has_announced |= expiry.is_found;
     }
     uint64_t served[SIM_TARGETS];
     read_versions(run, served);
@@ -569,10 +587,9 @@ static void test_a_return_equals_a_healed_partition(void **state) {
            (unsigned long long)totals.conflicts, (unsigned long long)totals.exempt, (unsigned long long)totals.repeated,
            (unsigned long long)totals.held);
     assert_int_equal(totals.failures, 0);
-    assert_true(seed_count < 50 ||
-                (totals.merged > totals.listed && totals.listed > seed_count && totals.retried > 0 &&
-                 totals.interruptions > 0 && totals.violations > 0 && totals.conflicts > 0 && totals.repeated > 0 &&
-                 totals.held > 0 && totals.exempt < seed_count / 2));
+    assert_true(seed_count < 50 || (totals.merged > totals.listed && totals.listed > seed_count && totals.retried > 0 &&
+                                    totals.interruptions > 0 && totals.violations > 0 && totals.conflicts > 0 &&
+                                    totals.repeated > 0 && totals.held > 0 && totals.exempt < seed_count / 2));
 }
 
 static void test_histories_that_have_failed(void **state) {

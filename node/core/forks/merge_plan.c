@@ -17,6 +17,7 @@
 #include "node/core/state/idempotency.h"
 #include "node/core/timers/timers.h"
 #include "node/model/actor.h"
+#include "node/model/commands/repeat.h"
 #include "node/model/event_types.h"
 #include "node/model/internal_types.h"
 #include "node/model/render/event_changes.h"
@@ -439,12 +440,13 @@ static int omit(const struct gs_core *core, const struct gs_event *event) {
          on++) {
         struct gs_lost_mark *mark = gs_lost_write_find_mark(core, on);
         const struct gs_cell *cell = gs_cell_find(core, on->aggregate_type, on->aggregate_id);
-        for (uint32_t i = 0; mark != NULL && !mark->is_merged && i < on->delta.count; i++) {
-            mark->is_blocked |= on->delta.changes[i].kind == GS_OP_SET && !has_data(cell) && !is_expiry(event);
+        for (uint32_t i = 0; mark != NULL && i < on->delta.count; i++) {
+            const struct gs_change *change = &on->delta.changes[i];
+            mark->is_blocked |= !mark->is_merged && change->kind == GS_OP_SET && !has_data(cell) && !is_expiry(event);
+            mark->has_gap |= !gs_change_is_incidental(change) && !gs_event_announces_expiry(event);
         }
         if (mark != NULL) {
             mark->is_blocked |= is_expiry(event) && !gs_event_announces_expiry(event);
-            mark->has_gap |= on->delta.count > 0 && !gs_event_announces_expiry(event);
             mark->omitted++;
             error = gs_rebase_omit(mark->rebase, &on->delta);
         }

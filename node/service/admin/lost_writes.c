@@ -32,6 +32,7 @@ struct page {
     struct gs_command *plan, *write; /* owned; of the current entry */
     struct gs_actor_id player;
     struct gs_slice player_id; /* its text, or empty */
+    struct gs_review_memo memos[GS_REVIEW_MEMOS];
 };
 
 static void free_commands(void *state) {
@@ -182,7 +183,7 @@ static int review(struct gs_request *request, struct gs_response *response, stru
     struct gs_look look = {0};
     (void)response;
     int error = gs_look_open(request, &look, fault);
-    error = error != 0 ? error : gs_past_review_repeat(&look.past, repeat);
+    error = error != 0 ? error : gs_past_review_repeat(&look.past, page->memos, repeat);
     gs_look_close(&look);
     *fault = (struct gs_fault){0};
     page->reviews++;
