@@ -21,7 +21,7 @@ struct acknowledged {
     struct gs_head event;
     uint64_t at_ms;
     bool is_plain;
-    bool follows_loss; /* its region may have lost an earlier spending from its purse, on which its `create` depends */
+    bool follows_loss; /* its `create` may depend on a lost spending, or on another region's lost write */
     uint32_t copies;   /* the events of its request in the final log */
 };
 
@@ -242,7 +242,7 @@ static bool follows_loss(const struct sim_world *world, const struct census *cen
     bool follows = false;
     for (uint32_t i = 1; !follows && i < world->play->count; i++) {
         const struct sim_play_request *other = &world->play->requests[i];
-        follows = (other->kind == SIM_PLAY_SPEND || other->kind == SIM_PLAY_DRAW) && other->node == request->node &&
+        follows = (other->kind == SIM_PLAY_SPEND || other->kind == SIM_PLAY_DRAW || other->node != request->node) &&
                   other->outcome != SIM_PLAY_REJECTED && other->sent_ms <= request->ended_ms &&
                   census->events[i] == 0 && strcmp(other->id, request->id) == 0;
     }

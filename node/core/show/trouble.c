@@ -257,11 +257,10 @@ static void explain_snapshot(const struct gs_core *core, struct gs_trouble *trou
     }
 }
 
-/* A return that lacks its peers reports what it waits for instead. */
+/* A region that is cut off again reports that instead. */
 static bool add_returning(struct list *list) {
     const struct gs_core *core = list->core;
-    const bool has_peers =
-        core->peers.count > 0 || (core->mode.catching_up && gs_catch_up_needs_peer(core) == GS_DOUBT_NONE);
+    const bool has_peers = core->peers.count > 0 || core->mode.catching_up;
     const bool returns = core->origins.self != NULL && !core->mode.retired && !gs_failure_is_waiting(core) &&
                          has_peers &&
                          (gs_suspension_holds(core, &core->config.keys.public_key) ||
@@ -306,7 +305,7 @@ static void add_catching_up(struct list *list) {
     bool applies = list->core->mode.catching_up && !gs_left_behind_is_stale(list->core);
     struct gs_trouble *trouble = applies ? add(list, "catching_up", "") : NULL;
     if (trouble != NULL) {
-        trouble->unready = true;
+        trouble->unready = !list->returns; /* a return shows it only if the wait lasts */
         trouble->patience_ms = CATCH_UP_MS;
         DETAIL(trouble,
                "this region serves no state until it has caught up with its peers (missing events: %llu, peers yet to "
@@ -765,7 +764,7 @@ uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_tro
     struct list list = {.core = core, .troubles = ret_troubles, .max = max};
     add_left_behind(&list);
     list.returns = add_returning(&list);
-    if (!list.returns) {
+    if (!list.returns || gs_catch_up_needs_peer(core) != GS_DOUBT_NONE) {
         add_catching_up(&list);
     }
     list.rejects = add_all_untrusted(&list);

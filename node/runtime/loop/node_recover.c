@@ -36,7 +36,7 @@ static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_prob
     }
     gs_recovery_record(&node->recovery, GS_ON_LOG_CUT);
     gs_insight_feed_postpone(gs_gateway_insight(node->gateway), gs_mono_ms() + RETURN_MS);
-    gs_log(GS_LOG_WARNING, node->cut.found ? "disk_found" : "fork_decided",
+    gs_log(node->cut.is_suspension ? GS_LOG_INFO : GS_LOG_WARNING, node->cut.found ? "disk_found" : "fork_decided",
            "%s: %llu batches were removed from the log, starting at record %llu; this region writes %llu of them "
            "again%s",
            node->cut.found ? "a disk that was presumed lost, or was suspended, is in use again" : "a fork was resolved",
