@@ -68,7 +68,8 @@ static void check_single_region(enum record on_tmpfs, enum record on_disk, enum 
     scene->fixture.config.machine.bytes[1] = is_moved;
     core_restart(&scene->fixture);
     const bool shows_loss = on_tmpfs >= DIFFERENT || on_disk >= DIFFERENT;
-    const bool is_proven = on_tmpfs == EQUAL || state == GS_STORE_WITNESS_VALID;
+    const bool is_copy = state == GS_STORE_WITNESS_VOID && directory != STANDBY;
+    const bool is_proven = (on_tmpfs == EQUAL && !is_copy) || state == GS_STORE_WITNESS_VALID;
     const bool was_last_here = !is_moved && (state == GS_STORE_WITNESS_NONE || directory == THIS_DIRECTORY);
     if (continues(scene) != (!shows_loss && (is_proven || was_last_here)) ||
         core_stats(&scene->fixture).store_went_back != shows_loss) {

@@ -98,8 +98,9 @@ enum gs_verdict gs_evidence_weigh(const struct gs_core *core) {
                                                                             : GS_VERDICT_UNPROVEN;
     }
     /* Either source lets the incarnation continue where the other one cannot see it, on another machine or in a copy of
-     * the database. One of them alone can therefore be outdated. */
-    if (machine_vouches || database_vouches) {
+     * the database. One of them alone can therefore be outdated, and the machine's is not trusted for an obvious copy.
+     */
+    if (database_vouches || (machine_vouches && witness->state != GS_STORE_WITNESS_VOID)) {
         return machine_vouches && (database_vouches || !has_witness) ? GS_VERDICT_COMPLETE : GS_VERDICT_LIKELY;
     }
     return has_begun_here(core) ? GS_VERDICT_ASK_ALL : GS_VERDICT_UNPROVEN;

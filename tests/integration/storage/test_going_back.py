@@ -188,6 +188,25 @@ class OnPostgres(Region):
         self.node.start()
         self.assertNotEqual(self.buy(), origin)
 
+    def test_an_earlier_machine_whose_last_event_ends_the_log(self):
+        self.begin(self.url, regions=2)
+        node, peer = self.cluster
+        self.buy()
+        node.stop()
+        first, earlier = dict(node.extra), self.copy()
+        node.extra.update(GS_DATA_DIR=tempfile.mkdtemp(dir=node.directory), GS_WITNESS_DIR="off")
+        node.start()
+        self.buy()
+        self.cluster.wait_converged()
+        node.stop()
+        peer.stop()
+        self.restore(earlier)
+        node.extra = first
+        node.start()
+        self.buy()
+        peer.start()
+        assert_replicated("player/ada", {"gold": 3}, node, peer)
+
     def test_a_new_machine_keeps_its_homes_while_a_region_is_down(self):
         self.begin(self.url, regions=3)
         node, peer, dead = self.cluster
@@ -203,11 +222,14 @@ class OnPostgres(Region):
         self.assertEqual(self.buy(), origin)
         node.write("hero/ada", increment("/xp"))
 
+        dead.start()
+        self.cluster.wait_linked()
         node.stop()  # the region moves to a copy, and leaves a database whose witness is still valid
         node.extra["DATABASE_URL"] = self.server.url(self.copy())
         node.start()
         self.assertEqual(self.buy(), origin)
         assert_replicated("player/ada", {"gold": 3}, node, peer)
+        dead.kill()
         node.stop()
         node.extra["DATABASE_URL"] = self.url
         self.replace_machine()
