@@ -130,6 +130,18 @@ static int list(struct gs_volatile *all, struct gs_volatile_cell *cell, bool was
     return 0;
 }
 
+/* Reports whose access changes if `next`, which may be NULL, replaces the cell's state. */
+static void report_readers(struct gs_core *core, const struct gs_volatile_cell *cell, const struct gs_aggregate *next) {
+    /* An erasure is not reported as a loss of readers, so that their live queries still deliver the deletion. */
+    const struct gs_aggregate *watched = gs_erasure_has(core, cell->type, cell->id) ? NULL : cell->aggregate;
+    struct gs_readers_watch readers =
+        gs_readers_watch(core, gs_rules_find(core, cell->type), cell->type, cell->id, watched, NULL, NULL);
+    readers.version = cell->version;
+    readers.volatile_cell = cell;
+    readers.render = gs_volatile_view;
+    gs_readers_report(core, &readers, next);
+}
+
 int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struct gs_update *update) {
     struct gs_volatile *all = core->volatiles;
     uint64_t until_mono_ms = core->mono_ms + state->left_ms;
@@ -140,14 +152,7 @@ int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struc
         return GS_ENOMEM;
     }
     bool was_listed = exists(cell);
-    /* An erasure is not reported as a loss of readers, so that their live queries still deliver the deletion. */
-    const struct gs_aggregate *watched = gs_erasure_has(core, cell->type, cell->id) ? NULL : cell->aggregate;
-    struct gs_readers_watch readers =
-        gs_readers_watch(core, gs_rules_find(core, cell->type), cell->type, cell->id, watched, NULL, NULL);
-    readers.version = cell->version;
-    readers.volatile_cell = cell;
-    readers.render = gs_volatile_view;
-    gs_readers_report(core, &readers, state->aggregate);
+    report_readers(core, cell, state->aggregate);
     gs_aggregate_free(cell->aggregate);
     cell->aggregate = state->aggregate;
     cell->version = state->version;
@@ -208,6 +213,7 @@ int gs_volatile_expire(struct gs_core *core, struct gs_update *update) {
     while (error == 0 && all->cells.count > 0 && all->due[0]->due_mono_ms <= core->mono_ms) {
         struct gs_volatile_cell *cell = all->due[0];
         if (cell->until_mono_ms <= core->mono_ms) {
+            report_readers(core, cell, NULL);
             error = gs_indexes_follow(core, cell->type, cell->id, NULL, true);
             error = error != 0 ? error : remove_first(all, update);
         } else {

@@ -226,6 +226,27 @@ static bool is_erased(const struct gs_hub *hub, const struct gs_change_ask *ask)
     return gs_erased_has(gs_gateway_erased(hub->tail.gateway), ask->type, ask->id);
 }
 
+/* An expiry hides the aggregate before any event reports a loss, so the player could read all of its versions. */
+static bool record_loss_by_expiry(struct gs_hub *hub, struct gs_live_query *query, const struct gs_change_ask *ask) {
+    struct gs_view *view =
+        gs_gateway_view_from(hub->tail.gateway, ask->type, ask->id, &gs_change_no_fields, &(uint8_t){0}, &(int){0});
+    const bool is_hidden = view != NULL && !view->exists && !view->is_volatile;
+    const struct gs_access_loss loss = {.version = is_hidden ? view->version : 0};
+    gs_view_release(view);
+    gs_players_take_reports(hub); /* the view may have seen a removal of the player */
+    if (!is_hidden || query->is_revoked || query->rule_changes > 0) {
+        return is_hidden;
+    }
+    struct gs_selector *selector = first_selector(query, ask->type, ask->id);
+    if (selector->loss == NULL) {
+        (void)record_loss(hub, selector, &(struct gs_reader_change){.is_loss = true}, &loss);
+        query->now_news = query->ends_at_position ? query->now_news : 0;
+        query->now_position = query->ends_at_position ? query->now_position : 0;
+        query->ends_at_position = true;
+    }
+    return true;
+}
+
 int gs_players_check_change(struct gs_hub *hub, struct gs_live_query *query, const struct gs_change_ask *ask) {
     if (!query->is_player) {
         return 0;
@@ -242,7 +263,7 @@ int gs_players_check_change(struct gs_hub *hub, struct gs_live_query *query, con
         query->has_erased = true;
         return 0;
     }
-    return error;
+    return error == GS_EACCESS && !is_erased(hub, ask) && record_loss_by_expiry(hub, query, ask) ? GS_EBUSY : error;
 }
 
 void gs_players_follow_erasure(struct gs_hub *hub, struct gs_live_query *query) {

@@ -8,7 +8,8 @@
  * 2. The core reports each change of a type's rules. After one, the aggregates are checked again, and one that fails
  *    gets a `loss` at the schema's event. After several, the rules in between are unknown, so the query is reset, and
  *    the player gets current states instead of changes.
- * 3. Each change is checked against the aggregate's current readers, which covers expiry, erasure and repair.
+ * 3. Each change is checked against the aggregate's current readers, which covers erasure and repair, and an
+ *    expiry that no event has announced yet. The last version before that expiry becomes the `loss`.
  *
  * Checks 2 and 3 skip an aggregate with a `loss`. A query that `has_loss` ends when its scan reaches a later version.
  * None may follow a volatile write or a change of the rules, so after those the query `ends_at_position`: at the end

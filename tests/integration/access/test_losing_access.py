@@ -134,6 +134,24 @@ class LosingAccess(unittest.TestCase):
                                   for change in self.read_to_end(socket) if "the-winner" in json.dumps(change)},
                                  set(names))
 
+    def test_a_slow_listener_of_an_aggregate_that_expires(self):
+        put_schema(self.eu, "brief", {**MATCH, "lifetime": {"kind": "volatile", "ttlSeconds": 3}})
+        listeners = []
+        for type, ops in (("match", [{"op": "expire", "inSeconds": 1}]), ("brief", [])):
+            sub = next(NAMES)
+            large, name = self.create("match", sub), self.create(type, sub)
+            socket = self.enterContext(WebSocket(self.eu.http_port, player(sub), receive_buffer=4096, timeout=60))
+            socket.subscribe("q", large, name, content="changes")
+            self.assertIn("snapshot", socket.receive())
+            for letter in "abcdefghijkl":  # more than the sockets buffer
+                patch(self.eu, large, assign("/big", letter * 500000), headers={"Prefer": "return=minimal"})
+                patch(self.eu, name, assign("/turn", letter))
+            patch(self.eu, name, WINNER, *ops)
+            listeners.append((name, socket))
+        for name, socket in listeners:
+            wait_for("the expiry", lambda name=name: self.eu.call("GET", "/state/" + name).status == 404)
+            self.assertEqual(json.dumps(self.read_to_end(socket)).count("the-winner"), 1, name)
+
     @contextlib.contextmanager
     def partition(self):
         self.network.cut_all()
