@@ -59,6 +59,26 @@ def recreated_counter_keeps_unreachable_share(stage):
     expect(stage.state(), {"gold": 10})
 
 
+@slow_script
+def concurrent_rename_splits_field(stage):
+    fields = {"/coins": {"type": "counter", "was": "/gold"}}
+    stage.write(earn(100))
+    with stage.partition():
+        expect(stage.send("PUT", f"/schema/{stage.kind}", {"fields": fields}).json.get("code"), "not_linked")
+    stage.declare(fields)
+    stage.cluster["us"].write(f"{stage.kind}/a", op("increment", "/coins", by=5))
+    expect(stage.state(), {"coins": 105, "gold": 105})
+
+
+@slow_script
+def volatile_schema_hides_concurrent_aggregate(stage):
+    schema = {"fields": {}, "lifetime": {"kind": "volatile", "ttlSeconds": 3600}}
+    with stage.partition():
+        expect(stage.send("PUT", f"/schema/{stage.kind}", schema).json.get("code"), "not_linked")
+        stage.write(NAME, region="us")
+    expect(stage.send("GET", stage.path, region="us").json.get("state"), {"name": "ada"})
+
+
 @script
 def write_beside_deletion_never_expires(stage):
     stage.write(NAME, expire(3600))

@@ -25,24 +25,3 @@ def forced_unset_lists_decrement(stage):
     identifier = stage.write(op("unset", "/gold", force=True))["eventId"]
     event = next(each for each in stage.history() if each["eventId"] == identifier)
     expect([[each["op"], each.get("by")] for each in event["ops"]], [["unset", None]])
-
-
-@expected_failure(
-    "A write to a field's new name, in a region that lacks the rename, creates a second field.",
-    wrong={"coins": 5, "gold": 100}, is_slow=True)
-def concurrent_rename_splits_field(stage):
-    stage.write(earn(100))
-    with stage.partition():
-        stage.declare({"/coins": {"type": "counter", "was": "/gold"}})
-        stage.write(op("increment", "/coins", by=5), region="us")
-    expect(stage.state(), {"coins": 105})
-
-
-@expected_failure(
-    "An aggregate becomes invisible if another region has concurrently made its type volatile.",
-    wrong=None, is_slow=True)
-def volatile_schema_hides_concurrent_aggregate(stage):
-    with stage.partition():
-        stage.declare({}, lifetime={"kind": "volatile", "ttlSeconds": 3600})
-        stage.write(NAME, region="us")
-    expect(stage.send("GET", stage.path, region="us").json.get("state"), {"name": "ada"})

@@ -221,6 +221,7 @@ process_tests = [
   ['renames', files('schemas/test_renames.py'), [], 180],
   ['schema', files('schemas/test_schema.py'), [], 180],
   ['verdicts', files('schemas/test_verdicts.py'), [], 300],
+  ['schema_everywhere', files('schemas/test_schema_everywhere.py'), [], 120],
   ['edge', files('fronts/test_edge.py'), [], 120],
   ['proxy', files('fronts/test_proxy.py'), [], 180],
   ['rules_check', files('schemas/test_rules_check.py'), [], 180],

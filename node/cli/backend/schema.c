@@ -66,7 +66,7 @@ int gs_cli_schema(int argc, char **argv) {
     struct gs_option options[] = {
         {"dry-run", "apply, rollback: print the differences and contradictions, and store nothing",
          .flag = &session.is_dry_run},
-        {"force", "apply, rollback: accept a schema that would fail with rename_conflict",
+        {"force", "apply, rollback: accept a schema that would fail with rename_conflict or not_linked",
          .flag = &session.client.is_forced},
         {"strict", "apply, rollback: fail and store nothing if there is a warning", .flag = &session.is_strict},
         {"prune", "apply: also remove the schemas, actions and tables that have no file", .flag = &session.prunes},

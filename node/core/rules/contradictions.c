@@ -2,10 +2,14 @@
  * at a time, and writes continue in between. */
 #include "node/base/assertion.h"
 #include "node/base/time_slice.h"
+#include "node/core/closing/suspension.h"
 #include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
 #include "node/core/log/group.h"
+#include "node/core/origins/stable.h"
+#include "node/core/peers/acting.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
 #include "node/core/rules/renames.h"
@@ -88,6 +92,35 @@ static int check_renames(const struct gs_core *core, struct gs_command *command,
                : gs_renames_check(core, command->request.contradictions.type, schema, id, aggregate, &command->problem);
 }
 
+/* True if a region that lacks the schema would store a write where the schema hides it. */
+static bool moves_values(const struct gs_core *core, struct gs_command *command, const struct gs_rules *proposed) {
+    const struct gs_rules *current = gs_rules_find(core, command->request.contradictions.type);
+    struct gs_slice links = {0};
+    (void)gs_schema_links(current != NULL ? &current->schema : NULL, &command->arena, &links);
+    return (current != NULL && current->volatile_ttl_ms > 0) != (proposed->volatile_ttl_ms > 0) ||
+           gs_slice_compare(links, command->result.contradictions.links) != 0;
+}
+
+/* Counts the regions that the schema has to reach. One that is not acting accepts no write before it has caught up. */
+static int count_awaited(const struct gs_core *core, struct gs_command *command) {
+    command->result.contradictions.stored_in = 1;
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        if (!gs_stable_counts(core, trusted) || gs_suspension_excludes(core, &trusted->key)) {
+            continue;
+        }
+        const bool is_reached = gs_relay_reaches(core, &trusted->key);
+        command->result.contradictions.stored_in += is_reached;
+        if (!is_reached && gs_acting_counts(core, trusted) && !command->request.contradictions.force) {
+            return gs_problem_set(&command->problem, GS_ENOTLINKED, NULL,
+                                  "every region needs a new lifetime or field name, but %s is unreachable; if it is "
+                                  "stopped, repeat the request with force",
+                                  trusted->region);
+        }
+    }
+    return 0;
+}
+
 static int look(struct gs_core *core, struct gs_command *command, struct gs_slice key) {
     struct gs_rules rules = {0};
     struct gs_order_place place;
@@ -118,6 +151,11 @@ static int look(struct gs_core *core, struct gs_command *command, struct gs_slic
     }
     if (error == 0 && id.length > 0 && command->request.contradictions.is_last) {
         error = check_renames(core, command, &rules.schema, id, NULL);
+    }
+    /* This comes last, so that nobody forces a schema without having seen its other faults. */
+    if (error == 0 && (id.length == 0 || command->request.contradictions.is_last) &&
+        moves_values(core, command, &rules)) {
+        error = count_awaited(core, command);
     }
     return error;
 }

@@ -19,6 +19,7 @@ struct gs_schema_plan {
     struct gs_slice restored_links; /* as in gs_contradictions_request */
     struct gs_slice links;          /* as in gs_contradictions_result */
     uint64_t version;               /* the same */
+    uint32_t stored_in;             /* the same */
 };
 
 struct gs_backend_request {

@@ -11,7 +11,8 @@ struct gs_contradictions_request {
     struct gs_slice restored_links; /* for a rollback, the `links` that the schema had, or empty */
     uint32_t limit;                 /* the maximum number of aggregates to scan */
     uint32_t show;                  /* the limit of aggregates to return with their violations */
-    /* accept a schema under which stored values lose their field names, instead of failing with GS_ERENAME */
+    /* Accept a schema under which stored values lose their field names (GS_ERENAME), or which an unreachable region
+     * would need (GS_ENOTLINKED). */
     bool force;
     bool is_last; /* no page follows, so the aggregates after this page are not scanned */
 };
@@ -28,6 +29,7 @@ struct gs_contradictions_result {
     uint32_t found;        /* the number of scanned aggregates that violate the schema */
     uint64_t version;      /* the version of the aggregate that stores the type's current schema */
     struct gs_slice links; /* the map of renamed fields to store with the schema (node/core/rules/renames.h) */
+    uint32_t stored_in;    /* with the last page: the regions that must store the schema before the response, or 0 */
     struct gs_slice last;  /* the last id that was scanned; empty: the scan is complete */
 };
 

@@ -31,7 +31,7 @@
     responses:
       "204":
         description: The revision is in force in this region, and in each other region when its event arrives there.
-    x-problems: [not_found, too_large, rename_conflict, home_unreachable, region_retired, draining, store_outcome_unknown]
+    x-problems: [not_found, too_large, rename_conflict, home_unreachable, not_linked, not_yet_stored, region_retired, draining, store_outcome_unknown]
 /revisions/parts:
   post:
     operationId: storeRevisionPart

@@ -5,7 +5,14 @@
 #include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
-enum { OPS_MAX = GS_DECISION_BESIDE_MAX + 2 };
+enum { OPS_MAX = GS_DECISION_BESIDE_MAX + 2, REGIONS_WAIT_MS = 5000 };
+
+static void await_regions(struct gs_command *command, uint32_t stored_in) {
+    if (stored_in > 1 && stored_in > command->request.write.stored_in) {
+        command->request.write.stored_in = stored_in;
+        command->wait_ms = REGIONS_WAIT_MS;
+    }
+}
 
 static int make_op(struct gs_arena *arena, const char *name, struct gs_slice value, struct gs_op *ret_op) {
     struct gs_slice *path = gs_arena_alloc(arena, sizeof *path);
@@ -65,6 +72,7 @@ static int make_write(const struct gs_request *request, const struct gs_admin_de
     };
     command->request.write.writes = write;
     command->request.write.count = 1;
+    await_regions(command, decision->stored_in);
     return 0;
 }
 
@@ -72,6 +80,11 @@ static int check_decision(struct gs_request *request, struct gs_response *respon
     struct gs_command *command = gs_step_result(request);
     int error = gs_command_fault(command, fault);
     (void)response;
+    if (error == GS_ENOTSTORED) {
+        gs_problem_set(&fault->problem, error, NULL,
+                       "this region has stored the schema, but another has not yet; do not use its new lifetime or "
+                       "field name until GET /schema shows it in every region");
+    }
     for (uint32_t i = 0; error == 0 && i < command->request.write.count; i++) {
         error = gs_write_result_fault(request, &command->result.write.items[i], fault);
     }
@@ -101,6 +114,10 @@ static int write_plan(struct gs_request *request, struct gs_response *response, 
     command->request.write.writes = plan->writes;
     command->request.write.count = plan->write_count;
     command->request.write.atomic = plan->write_count > 1;
+    const struct gs_backend_request *asked = &gs_step_result(request)->request.backend;
+    for (uint32_t i = 0; i < asked->schema_count; i++) {
+        await_regions(command, asked->schemas[i].stored_in);
+    }
     return gs_await_command(request, command, check_decision);
 }
 

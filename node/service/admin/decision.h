@@ -21,6 +21,7 @@ struct gs_admin_decision {
     struct gs_slice reason; /* set as the member `reason`: a text, in canonical encoding; empty: nobody gave one */
     struct gs_precondition precondition;
     bool keeps_definition; /* as in gs_write */
+    uint32_t stored_in;    /* of a schema, as in gs_contradictions_result */
 };
 
 /* Writes the decision in the name of the request's subject, and waits until it is stored. Its slices are copied, and

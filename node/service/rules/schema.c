@@ -29,7 +29,7 @@ enum {
     SCANNED_AT_ONCE = 256, /* the most aggregates in one step of the core */
     SHOWN_MAX = 100,
     SCAN_MS = 10000,
-    ABSENT_MS = 3000, /* how long new homes wait for a region, which may only be connecting or have stalled */
+    ABSENT_MS = 3000, /* how long a schema waits for a region, which may only be connecting or have stalled */
     ABSENT_RETRY_MS = 50,
     ATTEMPTS_MAX = 64, /* while other requests change the same schema */
     PAGE = 3           /* schemas; each may have as many values as it has bytes, and a document has a cap of both */
@@ -215,6 +215,7 @@ struct against {
     /* The result of the scan. */
     uint32_t examined, found;
     bool complete;
+    uint32_t stored_in;
     uint64_t version;       /* the version of the schema that is replaced */
     struct gs_slice links;  /* in the request's arena */
     struct gs_buffer shown; /* JSON objects, one after the other */
@@ -228,7 +229,8 @@ static int take_page(struct gs_request *request, struct gs_response *response, s
     struct against *against = request->state;
     struct gs_command *command = gs_step_result(request);
     (void)response;
-    if (command->error == GS_EHOME && gs_mono_ms() + SCAN_MS < against->end_mono_ms + ABSENT_MS) {
+    const bool lacks_region = command->error == GS_EHOME || command->error == GS_ENOTLINKED;
+    if (lacks_region && gs_mono_ms() + SCAN_MS < against->end_mono_ms + ABSENT_MS) {
         gs_command_free(command);
         return gs_await_timer(request, ABSENT_RETRY_MS, scan_page);
     }
@@ -245,6 +247,7 @@ static int take_page(struct gs_request *request, struct gs_response *response, s
         against->examined += command->result.contradictions.scanned;
         against->found += command->result.contradictions.found;
         against->complete = last.length == 0;
+        against->stored_in = command->result.contradictions.stored_in;
         against->page = 2 * command->result.contradictions.scanned + 1;
         against->page = against->page < SCANNED_AT_ONCE ? against->page : SCANNED_AT_ONCE;
         gs_render_contradictions(&command->result.contradictions, &against->shown);
@@ -331,6 +334,7 @@ static int decide(struct gs_request *request, struct gs_response *response, stru
         .value = gs_slice_make(value.bytes, value.length),
         .beside = {{"index", gs_slice_make(index.bytes, index.length)}, {GS_SCHEMA_LINKS, against->links}}};
     decision.keeps_definition = against->is_unchanged;
+    decision.stored_in = against->stored_in;
     decision.precondition = against->precondition;
     decision.precondition.has_version = true;
     decision.precondition.version = against->version;
@@ -448,6 +452,7 @@ static int finish_plan(struct gs_request *request, struct gs_response *response,
     (void)response, (void)fault;
     against->plan->links = against->links;
     against->plan->version = against->version;
+    against->plan->stored_in = against->stored_in;
     return 0;
 }
 

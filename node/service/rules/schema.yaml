@@ -45,6 +45,10 @@
       two of the field's names as separate fields. Such a schema is accepted only if a complete scan finds no aggregate
       with that field. If `was` is set to the field's original name, the names that the field had in between are
       removed. If an aggregate already stores a value under the new name, all the field's names refer to that value.
+
+      If the schema makes the type volatile or durable, or changes the names of a field, the node responds when all
+      regions have stored it. While a region is unreachable, and not drained or suspended, the node rejects such a schema
+      with 409 `not_linked`.
     parameters:
       - {$ref: "#/components/parameters/IfMatch"}
       - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -56,8 +60,8 @@
       - name: force
         in: query
         description: >-
-          If `true`, the schema is accepted even if it would cause 409 `rename_conflict`. Values remain under their
-          stored field names.
+          If `true`, the schema is accepted even if it would cause 409 `rename_conflict` or `not_linked`. Values
+          remain under their stored field names, and only reachable regions are awaited.
         schema: {type: string, enum: ["true", "false"]}
     requestBody:
       required: true
@@ -74,7 +78,7 @@
       "200":
         description: The schema is in effect. With `dryRun`, the schema is acceptable but was not stored.
         content: {application/json: {schema: {$ref: "#/components/schemas/SchemaSet"}}}
-    x-problems: [too_large, type_mismatch, invalid_path, precondition_failed, volatile_type, rename_conflict, home_unreachable, region_retired, draining, starting, store_outcome_unknown]
+    x-problems: [too_large, type_mismatch, invalid_path, precondition_failed, volatile_type, rename_conflict, home_unreachable, not_linked, not_yet_stored, region_retired, draining, starting, store_outcome_unknown]
   delete:
     operationId: deleteSchema
     x-lane: worker
@@ -89,7 +93,7 @@
         description: >-
           The schema was deleted. Existing fields retain their types, and renamed fields are accessible only under their
           stored names.
-    x-problems: [not_found, precondition_failed, volatile_type, region_retired, draining, starting, store_outcome_unknown]
+    x-problems: [not_found, precondition_failed, volatile_type, not_yet_stored, region_retired, draining, starting, store_outcome_unknown]
 
 # The documents that it takes and gives.
 Schema:
