@@ -92,10 +92,9 @@ struct gs_core_config {
     uint64_t max_skew_ms;         /* batches stamped further ahead of our clock are held back; 60,000 by default */
     uint64_t sync_interval_ms;    /* how often to compare vectors with a random peer; 500 by default */
     uint64_t ack_interval_ms;     /* a node that only receives writes an acknowledgement this often; 5,000 by default */
-    uint64_t start_wait_ms; /* how long a start with an own log waits for the answer of every other trusted key, before
-                               it goes on as a new incarnation; 0: nobody is asked, the caller vouches for the disk */
-    uint64_t
-        close_after_ms; /* an earlier life of our key is closed once nothing has come of it for so long; 0: never */
+    uint64_t start_wait_ms;  /* how long a start with an own log waits for the answer of every other trusted key, before
+                                it goes on as a new incarnation; 0: nobody is asked, the caller vouches for the disk */
+    uint64_t close_after_ms; /* an earlier life of our key is closed once nothing has come of it for so long */
     uint64_t suspend_after_ms; /* the period of this region's lease (closing/lease.h); 0: it needs none */
     uint64_t fence_after_ms;   /* the silence after which it is isolated (closing/isolation.h); 0: never */
     /* A start stops waiting for the events of its peers after this long without progress; 0: it does not wait. */

@@ -38,6 +38,8 @@ struct gs_verdict_exchange {
     bool has_schemas;         /* some type has a schema, or had one */
     bool has_rollbacks;       /* some rollback is not checked yet */
     bool has_due_rollbacks;   /* `origins` has a range of them */
+    bool has_drains;          /* some region is drained, and records no violations meanwhile */
+    bool reaches_writers;     /* every origin that may still write is running and reachable */
     uint64_t now_ms;          /* the core's current wall-clock time */
     uint64_t stored_position; /* `origins` reflects at least the log records up to this position */
     gs_hlc final_clock;       /* every event that is still to arrive has a greater clock */

@@ -12,6 +12,7 @@ enum {
     WORK_MAX = 8192,         /* of the evaluator, after which a run validates no further event */
     DAMAGED_ROUNDS_MAX = 60, /* time for the log to be repaired; then the event is passed without validation */
     PATIENCE_MS = 3600000,   /* for the violation record of another region that is running */
+    STAGGER_SHARE = 16,      /* each further region waits longer by this share of that time */
     LOOK_BACK_MS = 3600000,  /* before the sweep began; older violations are only flagged */
     OVERTAKEN_MAX = 1000,    /* events of an aggregate that are validated again after a late one */
     PAGE = 64
@@ -35,6 +36,12 @@ static int validate(struct run *run, const struct gs_event_cursor *logged, bool 
         return 0;
     }
     int error = gs_evaluate(&run->evaluator, logged, is_next, &violating);
+    if (error == 0 && !is_next) { /* the sweep may have passed the record of a flagged event, which closes it */
+        bool exists = false;
+        bool is_compensation = false;
+        error = gs_violation_record_exists(run->past, &violating, &exists, &is_compensation);
+        violating.findings.length = exists && !is_compensation ? 0 : violating.findings.length;
+    }
     /* A sweep without saved progress, as after an upgrade, meets violations that people have since corrected or built
      * on. Their compensation would also undo the later events that depend on them. One that has been compensated must
      * still not count against later events. */
@@ -51,22 +58,62 @@ static int validate(struct run *run, const struct gs_event_cursor *logged, bool 
     return error;
 }
 
-static int validate_again(struct run *run, const struct gs_history_entry *entry) {
+/* Drops a violation without a record, because the late event may have made room for its event. */
+static int withdraw(struct run *run, const struct gs_event_cursor *passed) {
+    struct gs_violation_set *violation_set = &run->detection->violation_set;
+    struct gs_violating_event *found =
+        gs_violation_set_find(violation_set, &passed->record->head.origin, passed->event->seq);
+    bool exists = found == NULL || found->findings.length == 0;
+    const int error = exists ? 0 : gs_violation_record_exists(run->past, found, &exists, NULL);
+    if (error == 0 && !exists) {
+        gs_violation_set_resolve(violation_set, found, GS_VIOLATION_STAYS);
+        gs_violation_set_collect(violation_set);
+    }
+    return error;
+}
+
+static int validate_again(struct run *run, const struct gs_event_cursor *passed) {
+    const int error = withdraw(run, passed);
+    gs_evaluator_clear(&run->evaluator);
+    return error != 0 || gs_violation_set_is_full(&run->detection->violation_set) ? error
+                                                                                  : validate(run, passed, false);
+}
+
+/* If `passed` is a compensation, excludes its violating event from the states before it again. */
+static int reopen(struct run *run, const struct gs_event_cursor *passed) {
+    struct gs_violation_set *violation_set = &run->detection->violation_set;
+    struct gs_violating_event violating = {.found_ms = run->now_ms, .compensates = true, .is_reopened = true};
+    if (gs_violation_record_read(passed->event, &violating.event) != GS_VIOLATION_COMPENSATED ||
+        gs_violation_set_find(violation_set, &violating.event.origin, violating.event.seq) != NULL) {
+        return 0;
+    }
+    struct gs_event_cursor logged = {.past = run->past};
+    int error = gs_event_cursor_find(&logged, &violating.event.origin, violating.event.seq);
+    if (error == 0) {
+        violating.clock = logged.event->clock;
+        violating.position = logged.record->position;
+        error = gs_violation_set_add(violation_set, &violating, logged.event);
+    }
+    gs_event_cursor_close(&logged);
+    return error;
+}
+
+typedef int (*visit_fn)(struct run *run, const struct gs_event_cursor *passed);
+
+static int visit_if_passed(struct run *run, const struct gs_history_entry *entry, visit_fn visit) {
     struct gs_event_cursor logged = {.past = run->past};
     int error = gs_event_cursor_seek(&logged, entry->position, entry->event);
     const struct gs_sweep_cursor *cursor =
         error == 0 ? gs_sweep_find(&run->detection->sweep, &logged.record->head.origin) : NULL;
-    if (cursor != NULL && logged.event->seq <= cursor->seq &&
-        !gs_violation_set_is_full(&run->detection->violation_set)) {
-        gs_evaluator_clear(&run->evaluator);
-        error = validate(run, &logged, false);
+    if (cursor != NULL && logged.event->seq <= cursor->seq) {
+        error = visit(run, &logged);
     }
     gs_event_cursor_close(&logged);
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
-/* Validates the passed events again that `change` has overtaken, among the aggregate's last OVERTAKEN_MAX. */
-static int validate_overtaken(struct run *run, const struct gs_event_change *change) {
+/* Visits the passed events that `change` has overtaken, among the aggregate's last OVERTAKEN_MAX. */
+static int visit_overtaken(struct run *run, const struct gs_event_change *change, visit_fn visit) {
     struct gs_history_reader *reader = run->past->reader;
     struct gs_history_range range = {0};
     struct gs_versions versions;
@@ -81,21 +128,33 @@ static int validate_overtaken(struct run *run, const struct gs_event_change *cha
     gs_versions_begin(&versions, reader, change->aggregate_type, change->aggregate_id, range, PAGE);
     for (const struct gs_history_entry *entry; (entry = gs_versions_next(&versions, &error)) != NULL;) {
         bool overtaken = entry->clock >= change->delta.clock && entry->clock <= run->detection->sweep.clock;
-        error = overtaken ? validate_again(run, entry) : 0;
+        error = overtaken ? visit_if_passed(run, entry, visit) : 0;
     }
     return error;
 }
 
-/* An event is late if later ones have been passed: its origin was unknown then, and had not yet caught up. That is a
- * new region, or one that lost its disk. */
-static int validate_late(struct run *run, const struct gs_event_cursor *late) {
-    run->evaluator.earlier_position = 0;
-    gs_evaluator_clear(&run->evaluator);
-    int error = validate(run, late, true);
+static int visit_all_overtaken(struct run *run, const struct gs_event_cursor *late, visit_fn visit) {
+    int error = 0;
     for (uint32_t i = 0; error == 0 && i < late->event->change_count; i++) {
         const struct gs_event_change *change = &late->event->changes[i];
-        if (gs_event_cursor_owns(late, change)) {
-            error = validate_overtaken(run, change);
+        error = gs_event_cursor_owns(late, change) ? visit_overtaken(run, change, visit) : 0;
+    }
+    gs_evaluator_clear(&run->evaluator);
+    return error;
+}
+
+/* An event is late if later ones have been passed: its origin was unknown then, and had not yet caught up. That is a
+ * new region, or one that lost its disk. Other regions may have had the event in time, so the result must be theirs. */
+static int validate_late(struct run *run, const struct gs_event_cursor *late) {
+    struct gs_violation_set *violation_set = &run->detection->violation_set;
+    run->evaluator.earlier_position = 0;
+    gs_violation_set_collect(violation_set);
+    int error = visit_all_overtaken(run, late, reopen);
+    error = error != 0 ? error : validate(run, late, true);
+    error = error != 0 ? error : visit_all_overtaken(run, late, validate_again);
+    for (uint32_t i = 0; i < violation_set->count; i++) {
+        if (violation_set->items[i]->is_reopened && violation_set->items[i]->state == GS_VIOLATION_OPEN) {
+            gs_violation_set_resolve(violation_set, violation_set->items[i], GS_VIOLATION_COMPENSATED);
         }
     }
     gs_evaluator_clear(&run->evaluator);
@@ -138,11 +197,40 @@ static int pass(struct run *run, const struct gs_event_cursor *next) {
     return 0;
 }
 
-/* Gives up the violations that need not, or cannot, be waited for. Another region may never write a violation record
- * if it no longer has the past. A full set cannot wait until the sweep reaches the records of flagged events. It
- * retains those that are being compensated, because later events would seem to break rules with them. */
-static int give_up(struct run *run, gs_hlc final_clock) {
+/* Returns this region's place among those that write, or -1 if it may not record violations now. */
+static int find_rank(const struct gs_sweep *sweep) {
+    int rank = 0;
+    for (uint32_t i = 0; i < sweep->count; i++) {
+        if (!sweep->cursors[i].facts->is_complete && sweep->cursors[i].facts->may_write) {
+            return rank;
+        }
+        rank += !sweep->cursors[i].facts->is_complete;
+    }
+    return -1;
+}
+
+/* Returns the time up to which all other regions are known to have run. In an idle cluster, only links show that. */
+static uint64_t find_awaited_ms(struct gs_detection *detection, const struct gs_verdict_exchange *facts,
+                                uint64_t patience_ms) {
+    detection->linked_ms = !facts->reaches_writers     ? 0
+                           : detection->linked_ms != 0 ? detection->linked_ms
+                                                       : facts->now_ms;
+    const bool is_linked = detection->linked_ms != 0 && facts->now_ms > detection->linked_ms + patience_ms;
+    return is_linked ? facts->now_ms : gs_hlc_ms(facts->final_clock);
+}
+
+/* Ends the wait for violations that need not, or cannot, be waited for. Their writer may never record them, if it no
+ * longer has the past. The other regions then adopt them, one after another so that they write one record. A region
+ * that has just skipped events does not, because it may lack a pending compensation that makes the event valid.
+ *
+ * A full set cannot wait until the sweep reaches the records of flagged events. It retains those that are being
+ * compensated, because later events would seem to break rules with them. */
+static int end_waits(struct run *run, const struct gs_verdict_exchange *facts) {
     struct gs_detection *detection = run->detection;
+    const int rank = find_rank(&detection->sweep);
+    uint64_t patience_ms = detection->patience_ms != 0 ? detection->patience_ms : PATIENCE_MS;
+    patience_ms += rank > 0 ? patience_ms / STAGGER_SHARE * (uint64_t)rank : 0;
+    const uint64_t awaited_ms = find_awaited_ms(detection, facts, patience_ms);
     bool full = gs_violation_set_is_full(&detection->violation_set);
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < detection->violation_set.count; i++) {
@@ -160,9 +248,11 @@ static int give_up(struct run *run, gs_hlc final_clock) {
         const bool is_open = violating->state == GS_VIOLATION_OPEN;
         const bool owed = !decided && writer != NULL && writer->facts->is_ours;
         const bool overdue = is_open && !owed && !detection->is_behind &&
-                             gs_hlc_ms(final_clock) > violating->found_ms + PATIENCE_MS &&
-                             gs_hlc_ms(final_clock) > detection->recorded_ms + PATIENCE_MS;
-        if (full && decided ? !is_open || !violating->compensates : overdue) {
+                             awaited_ms > violating->found_ms + patience_ms &&
+                             awaited_ms > detection->recorded_ms + patience_ms;
+        if (overdue && !decided && violating->found_ms > detection->gap_ms + patience_ms) {
+            violating->is_adopted = rank >= 0 && !facts->has_drains;
+        } else if (full && decided ? !is_open || !violating->compensates || violating->is_adopted : overdue) {
             gs_violation_set_resolve(&detection->violation_set, violating, GS_VIOLATION_STAYS);
             detection->changed = true;
         }
@@ -172,11 +262,14 @@ static int give_up(struct run *run, gs_hlc final_clock) {
 }
 
 /* Records up to the base of the log may be gone. */
-static int skip_to_base(struct gs_sweep *sweep, const struct gs_past *past) {
+static int skip_to_base(struct run *run) {
+    struct gs_sweep *sweep = &run->detection->sweep;
     struct gs_base base = {0};
-    int error = past->reader->methods->base(past->reader, &base);
+    int error = run->past->reader->methods->base(run->past->reader, &base);
     for (uint32_t i = 0; error == 0 && i < sweep->count; i++) {
-        gs_sweep_skip(&sweep->cursors[i], gs_vector_seq(&base.heads, &sweep->cursors[i].origin));
+        const uint64_t seq = gs_vector_seq(&base.heads, &sweep->cursors[i].origin);
+        run->detection->gap_ms = seq > sweep->cursors[i].seq ? run->now_ms : run->detection->gap_ms;
+        gs_sweep_skip(&sweep->cursors[i], seq);
     }
     gs_base_close(&base);
     return error;
@@ -230,12 +323,11 @@ int gs_detection_run(struct gs_detection *detection, const struct gs_past *past,
     run->evaluator.scripts = detection->scripts;
     run->evaluator.earlier_position = detection->position;
     detection->sweep.began = detection->sweep.began != 0 ? detection->sweep.began : facts->final_clock;
-    int error = skip_to_base(&detection->sweep, past);
+    int error = skip_to_base(run);
     error = error != 0 ? error : sweep_on(run, facts->final_clock);
     detection->damaged_rounds = run->met_damage ? detection->damaged_rounds + 1 : 0;
-    detection->skipped += run->evaluator.skipped;
     gs_evaluator_clear(&run->evaluator);
-    error = error != 0 ? error : give_up(run, facts->final_clock);
+    error = error != 0 ? error : end_waits(run, facts);
     if (error == 0) {
         update_position(detection, facts);
     }
@@ -247,6 +339,8 @@ int gs_detection_run(struct gs_detection *detection, const struct gs_past *past,
 void gs_detection_reset(struct gs_detection *detection) {
     gs_sweep_close(&detection->sweep);
     gs_violation_set_close(&detection->violation_set);
-    *detection = (struct gs_detection){
-        .calls = detection->calls, .scripts = detection->scripts, .violation_set = detection->violation_set};
+    *detection = (struct gs_detection){.calls = detection->calls,
+                                       .patience_ms = detection->patience_ms,
+                                       .scripts = detection->scripts,
+                                       .violation_set = detection->violation_set};
 }

@@ -22,6 +22,9 @@ struct gs_detection {
     bool is_behind;          /* The last gs_detection_run stopped at its work limit, with events left to validate. */
     uint32_t damaged_rounds; /* The number of consecutive calls of gs_detection_run that found a corrupt log record. */
     uint64_t recorded_ms;    /* When a full set last found a new violation record, which shows that its writer works. */
+    uint64_t linked_ms;      /* Since when all writers are reachable, or 0. */
+    uint64_t gap_ms;         /* When the sweep last skipped events that the log lacks, as after a snapshot. */
+    uint64_t patience_ms;    /* If it is not 0, it replaces the time for which a violation's writer is awaited. */
     uint64_t skipped;        /* The number of changes that could not be validated. The caller may reset it. */
 };
 
@@ -29,7 +32,7 @@ struct gs_detection {
  * before an error is retained. Returns 0, an error of the log reader, or GS_ENOMEM. */
 int gs_detection_run(struct gs_detection *detection, const struct gs_past *past,
                      const struct gs_verdict_exchange *facts);
-/* Discards all progress, but retains `calls` and `scripts`. */
+/* Discards all progress, but retains `calls`, `scripts` and `patience_ms`. */
 void gs_detection_reset(struct gs_detection *detection);
 
 #endif

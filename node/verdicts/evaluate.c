@@ -201,6 +201,14 @@ static int write_finding(const struct gs_event *event, uint32_t change, const st
     return failed ? GS_ENOMEM : 0;
 }
 
+/* Lists a change that cannot be validated like a violation, because it may be one. */
+static int write_skipped(const struct gs_event *event, uint32_t change, struct gs_buffer *out) {
+    struct gs_violation skipped = {.rule = "unvalidated",
+                                   .detail = "may break a rule: the aggregate has too many writes since an event that "
+                                             "is to be compensated"};
+    return write_finding(event, change, &(struct gs_violations){.items = &skipped, .count = 1}, out);
+}
+
 bool gs_rule_finding_read(struct gs_reader *reader, struct gs_rule_finding *ret_finding) {
     if (reader->at == reader->end) {
         return false;
@@ -231,8 +239,7 @@ static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *ev
                                   .violation_set = evaluator->violation_set,
                                   .change = change,
                                   .earlier_position = evaluator->earlier_position};
-    int error =
-        gs_schema_judge_accepted(&rules->schema, state, &adapted->delta, gs_past_gains_sum, &gains, &violations);
+    int error = gs_schema_judge(&rules->schema, state, &adapted->delta, gs_past_gains_sum, &gains, &violations);
     error = error != 0 ? error : gains.error;
     evaluator->work += RULES_WORK + gains.events_read;
     if (error == 0 && rules->script != NULL) {
@@ -327,8 +334,8 @@ int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_event_cursor *va
         is_next && !gs_past_is_copy(evaluator->past, &validated->record->head.origin, event->seq);
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
         error = evaluate_change(evaluator, validated, i, was_validated, violating);
-        evaluator->skipped += error == GS_ETOOBIG;
-        error = error == GS_EGONE || error == GS_ENOTFOUND || error == GS_ETOOBIG ? 0 : error;
+        error = error == GS_ETOOBIG ? write_skipped(event, i, &violating->findings) : error;
+        error = error == GS_EGONE || error == GS_ENOTFOUND ? 0 : error;
     }
     return error;
 }

@@ -28,8 +28,7 @@ struct gs_evaluator {
     /* A log position up to which all records are older than the events to validate and all tracked violations. Searches
      * of the history stop there. */
     uint64_t earlier_position;
-    uint64_t work;    /* The work done so far, in units of about one record read. */
-    uint64_t skipped; /* The number of changes whose state could not be computed within the limits of a rollback. */
+    uint64_t work; /* The work done so far, in units of about one record read. */
 
     struct gs_cached_state {
         struct gs_survivors survivors;
@@ -62,8 +61,8 @@ bool gs_rule_finding_read(struct gs_reader *reader, struct gs_rule_finding *ret_
 
 /* Validates an event. Appends the broken rules to `violating->findings`, and sets `violating->compensates` if the event
  * must be reverted. `is_next` means that the event is the next in timestamp order, so changes that their writer
- * validated against the same state are skipped. A change whose history is no longer stored, or is too long, is always
- * skipped. Errors: GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
+ * validated against the same state are skipped. A change whose history is no longer stored is always skipped. One whose
+ * history is too long gets the rule "unvalidated". Errors: GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
 int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_event_cursor *validated, bool is_next,
                 struct gs_violating_event *violating);
 /* Applies an event to the cached states. Call it for each event in timestamp order, after validating the event. */

@@ -47,6 +47,10 @@ void gs_validator_limit_compensations(struct gs_validator *validator, uint32_t l
     validator->detection.violation_set.limit = limit;
 }
 
+void gs_validator_limit_patience(struct gs_validator *validator, uint64_t patience_ms) {
+    validator->detection.patience_ms = patience_ms;
+}
+
 static void end_round(struct gs_validator *validator) {
     gs_command_free(validator->write);
     gs_command_free(validator->facts);
@@ -205,7 +209,7 @@ static struct gs_violating_event *choose_violation(const struct gs_validator *va
         /* A compensation waits for the writes of regions that had not seen the violation, so that it undoes none. */
         bool is_due = writer != NULL && writer->facts->may_write &&
                       (!violating->compensates || violating->event.seq <= writer->facts->acknowledged);
-        chosen = is_due ? violating : chosen;
+        chosen = is_due || violating->is_adopted ? violating : chosen;
     }
     return chosen;
 }
@@ -254,6 +258,9 @@ static void prepare_next(struct gs_validator *validator, const struct gs_past *p
         if (validator->violating == NULL) {
             validator->has_written = false;
             return;
+        }
+        if (validator->violating->is_adopted && validator->violating->compensates) {
+            gs_problem_set(&validator->refusal, GS_EGONE, NULL, "its region has not found the violation");
         }
         validator->violating->tried_round = validator->round;
         prepare_write(validator, past);

@@ -27,6 +27,8 @@ struct gs_script_calls;
 struct gs_validator *gs_validator_new(const struct gs_script_calls *calls);
 /* Lowers the limit on pending compensations (violation_set.h), for a test. All regions need the same limit. */
 void gs_validator_limit_compensations(struct gs_validator *validator, uint32_t limit);
+/* Shortens the time after which a region flags a violation that its writer has not recorded, for a test. */
+void gs_validator_limit_patience(struct gs_validator *validator, uint64_t patience_ms);
 /* Frees the validator, which may be NULL. The core must not still be processing a command of this validator. */
 void gs_validator_free(struct gs_validator *validator);
 
@@ -46,8 +48,7 @@ bool gs_validator_is_repeating(const struct gs_validator *validator);
 bool gs_validator_is_behind(const struct gs_validator *validator);
 /* True if the last validation round found a corrupt log record, and the round before it did not. */
 bool gs_validator_found_damage(const struct gs_validator *validator);
-/* Returns the number of changes since the last call that were not validated, because their history is damaged or
- * exceeds the limits of a rollback. */
+/* Returns the number of changes since the last call that were not validated, because their history is damaged. */
 uint64_t gs_validator_take_skipped(struct gs_validator *validator);
 /* True if, as of the last round, every event is validated and every violation is recorded. */
 bool gs_validator_is_idle(const struct gs_validator *validator);

@@ -35,7 +35,9 @@ struct gs_violating_event {
     uint64_t position; /* The log position of the event's record. */
     uint64_t found_ms; /* The wall-clock time at which the violation was found. */
     bool compensates;
-    bool is_excess; /* The event is only flagged, because the set had no room for another compensation. */
+    bool is_excess;   /* The event is only flagged, because the set had no room for another compensation. */
+    bool is_reopened; /* It is compensated, and open only while the events that a late one precedes are validated. */
+    bool is_adopted;  /* Its writer has not recorded it in time, so this region flags it. */
     enum gs_violation_state state;
     /* The broken rules, as evaluate.h encodes them; owned. It is empty once the violation record is known to be in the
      * log. */

@@ -21,16 +21,9 @@ def closed_address_hides_peer(programs: Programs) -> None:
 
 
 @expected_failure(
-    "Validation never finishes after a new incarnation has written an event that is dated before its predecessor's.",
-    wrong=["verdict: a judge still waits, long after all nodes agreed"], runs_programs=True)
-def backdated_event_escapes_validation(programs: Programs) -> None:
-    expect_pass(programs, 1403, "none", "--verdicts", "--nodes", "3")
-
-
-@expected_failure(
-    "No region reports a violation across regions after a region has started from a snapshot.",
+    "A region that has loaded a snapshot lacks the earlier gains, and accepts a write beyond `maxGain`.",
     wrong=["verdict: event 532e:22, which breaks a rule of aggregate 3, has 0 verdicts"], runs_programs=True)
-def snapshot_hides_violation(programs: Programs) -> None:
+def snapshot_forgets_gains(programs: Programs) -> None:
     expect_pass(programs, 2535, "none", "--verdicts", "--nodes", "3")
 
 

@@ -50,6 +50,9 @@ test('simulation-retired-finder', simulate, args: ['--homes', '--options', 'catc
 # A peer applies a verdict of a lost disk from its causal queue, after it has acknowledged the new incarnation.
 test('simulation-queued-verdict', simulate, args: ['--verdicts', '--options', 'none', '--first', '462298000033', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# A new incarnation writes an event that precedes a compensation which the other regions have passed.
+test('simulation-backdated-event', simulate, args: ['--verdicts', '--nodes', '3', '--options', 'none', '--first', '1403', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
 # Concurrent repairs of one counter agree on its value, but not on the increments that make it up.
 test('simulation-endless-repairs', simulate, args: ['--verdicts', '--options', 'none', '--first', '419904000026', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
@@ -197,6 +200,11 @@ test_return_law = executable(
 test('simulation-return-law', test_return_law, args: ['--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
 # Only a run that begins at seed 1 repeats the histories that have failed, and the runner gives the test above other seeds.
 test('simulation-return-law-regressions', test_return_law, args: ['--first', '1', '--seeds', '1'], suite: 'simulation', timeout: 120)
+# With this seed's retention, the erasure makes the returning region load a snapshot, so another region flags step 11.
+test('simulation-return-law-snapshot', test_return_law, suite: 'simulation', timeout: 120, args: [
+  '--first', '6', '--step', '1 0 1 [{"op":"set","path":"/name","value":1}]',
+  '--step', '10 0 5 [{"op":"increment","path":"/c","by":8}]', '--step', '11 2 5 [{"op":"increment","path":"/c","by":8}]',
+  '--step', '12 2 1 erase', '--step', '13 0 5 [{"op":"increment","path":"/c","by":-7}]'])
 
 test_expiry_law = executable(
   'test_expiry_law',

@@ -712,7 +712,7 @@ static void test_the_end_of_a_drain_causes_no_second_deletion(void **state) {
         const uint64_t at_ms = sim_session_read(world, C, "s").expires_ms;
         sim_sessions_isolate(world, C, true);
         begin_incarnation(world, C);
-        world->nodes[C].core->config.close_after_ms = 0;
+        world->nodes[C].core->config.close_after_ms = 86400000;
         sim_sessions_isolate(world, C, false);
         sim_run(world, 3000);
         assert_int_equal(sim_drain_request(world, &world->nodes[C], &drain, &stage), 0);

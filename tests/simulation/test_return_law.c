@@ -480,7 +480,7 @@ static void run_episode(struct run *run, uint32_t episode) {
         check_versions(run, cut_at, served);
         retry_all(run, cut_at);
     }
-    /* A snapshot has no earlier states for the validator (expected failure snapshot_hides_merged_violation). */
+    /* After a snapshot, another region flags what the returning one would have compensated. */
     if (run->suspends && run->world->aside > 0 && !is_scripted) {
         run->exempt |= 1U << SIM_COMPENSATED | 1U << SIM_FLAGGED;
     }

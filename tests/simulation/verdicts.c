@@ -20,7 +20,8 @@ enum {
     WRITE_PERCENT = 15, /* of the times, all nodes are asked to write at once */
     WRITES_MAX = 400,
     IDLE_ROUNDS = 4,
-    SETTLE_MS = 90000
+    SETTLE_MS = 90000,
+    PATIENCE_MS = 30000
 };
 
 struct sim_verdicts {
@@ -246,7 +247,7 @@ static bool are_idle(const struct sim_world *world) {
 }
 
 /* A judge is idle as of its last round, so all must stay idle for some rounds. */
-static bool settle(struct sim_world *world) {
+static bool await_idle(struct sim_world *world) {
     uint64_t end_ms = world->now_ms + SETTLE_MS;
     uint32_t idle = 0;
     while (idle < IDLE_ROUNDS && !world->failed && world->now_ms < end_ms) {
@@ -254,6 +255,20 @@ static bool settle(struct sim_world *world) {
         idle = are_idle(world) ? idle + 1 : 0;
     }
     return idle == IDLE_ROUNDS;
+}
+
+/* Only a snapshot may keep a region from recording its violations, and thus leave them to the others. */
+static bool settle(struct sim_world *world) {
+    const bool is_idle = await_idle(world);
+    if (is_idle || world->reseeded + world->installed + world->aside == 0) {
+        return is_idle;
+    }
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        if (world->verdicts->actors[i].judge != NULL) {
+            gs_validator_limit_patience(world->verdicts->actors[i].judge, PATIENCE_MS);
+        }
+    }
+    return await_idle(world);
 }
 
 void sim_verdicts_settle(struct sim_world *world) {

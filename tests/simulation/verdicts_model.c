@@ -308,16 +308,14 @@ static const char *find_exemption(const struct model *model) {
     const struct sim_world *world = model->world;
     if (world->reseeded > 0 || world->installed > 0) {
         return sim_options_tolerate(&world->plan,
-                                    "a node started from another's state (expected failure snapshot_hides_violation)");
+                                    "a node started from another's state (expected failure snapshot_forgets_gains)");
     }
     for (uint32_t i = 0; i < model->count; i++) {
         const struct logged *deed = &model->events[i];
         for (uint32_t j = 0; is_deed(deed) && j < model->count; j++) {
             const struct logged *other = &model->events[j];
             if (came_late(model, deed, other)) {
-                return sim_options_tolerate(
-                    &world->plan,
-                    "a new incarnation wrote into the past (expected failure backdated_event_escapes_validation)");
+                return "a new incarnation wrote into the past, and no record is withdrawn";
             }
             if (was_unheard(model, deed, other)) {
                 return "a region was heard only after its retirement";
@@ -357,7 +355,7 @@ void sim_verdicts_compare(struct sim_world *world, bool are_idle) {
         count_verdicts(&model, &model.events[i]);
     }
     const char *exemption = find_exemption(&model);
-    if (!are_idle && exemption == NULL) {
+    if (!are_idle) {
         sim_fail(world, "verdict: a judge still waits, long after all nodes agreed");
     }
     for (uint32_t i = 0; i < model.count; i++) {

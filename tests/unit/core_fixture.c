@@ -38,6 +38,7 @@ void core_open(struct core_fixture *fixture, uint32_t peers) {
         .sync_interval_ms = 500,
         .ack_interval_ms = 5000,
         .start_wait_ms = peers > 0 ? 1000 : 0, /* without peers nobody is asked */
+        .close_after_ms = 86400000,
         .idempotency_ms = 60000,
         .idempotency_max = 1000,
         .now_ms = CORE_NOW_MS,

@@ -35,7 +35,7 @@ const struct gs_closed *gs_closing_latest(const struct gs_core *core) {
 bool gs_takeover_is_pending(const struct gs_core *core) {
     const struct gs_takeover *takeover = &core->closings->takeover;
     bool is = takeover->is_due || takeover->is_walking || takeover->reviewed_count != core->closings->closed_count;
-    for (uint32_t i = 0; i < core->origins.count && core->config.close_after_ms > 0 && !is; i++) {
+    for (uint32_t i = 0; i < core->origins.count && !is; i++) {
         const struct gs_origin_state *it = core->origins.list[i];
         is = !it->is_latest && !it->folded && gs_vector_seq(&core->origins.applied, &it->origin) > 0;
     }

@@ -141,8 +141,7 @@ static bool is_due(const struct gs_core *core, const struct gs_origin_state *of,
     if (gs_suspension_closes(core, &core->origins.self->origin, &of->origin) && !gs_closing_is_ended(core, &of->key)) {
         return !of->forked && (of->closing || gs_failure_peer_is_down(core, &of->key));
     }
-    return core->config.close_after_ms > 0 &&
-           (confirmed || !may_still_move(core, of) || has_finished(core, of) || is_stolen(core, of));
+    return confirmed || !may_still_move(core, of) || has_finished(core, of) || is_stolen(core, of);
 }
 
 /* Each step goes into a batch of its own, so that the next one's depends on it. */
@@ -254,7 +253,7 @@ int gs_closing_tick(struct gs_core *core, struct gs_update *update) {
     } else if (!gs_ack_is_scheduled(core) && owes_vote(core, false)) {
         gs_ack_schedule(core, core->config.ack_interval_ms);
     }
-    if ((core->config.close_after_ms == 0 && gs_suspensions_held_count(core) == 0) || core->mode.catching_up) {
+    if (core->mode.catching_up) {
         return 0;
     }
     abandon_orphans(core);

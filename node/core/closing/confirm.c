@@ -92,8 +92,7 @@ static bool is_confirmable(const struct gs_core *core, const struct gs_unconfirm
     const struct gs_origin_state *origin = gs_registry_find(core, &entry->origin);
     const struct gs_head *ours = gs_vector_find(&core->origins.applied, &entry->origin);
     return origin != NULL && ours != NULL && ours->seq == entry->seq && origin->closed == 0 && !origin->forked &&
-           origin->waiting == NULL && core->config.close_after_ms > 0 &&
-           memcmp(&origin->key, &core->origins.self->key, sizeof origin->key) == 0 &&
+           origin->waiting == NULL && memcmp(&origin->key, &core->origins.self->key, sizeof origin->key) == 0 &&
            memcmp(origin->incarnation.bytes, core->origins.self->incarnation.bytes, GS_INCARNATION_SIZE) < 0 &&
            !gs_closing_may_be_a_rival(core, origin) && !is_contradicted(core, ours) &&
            !is_left_to_another(core, &entry->origin);

@@ -6,6 +6,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/relay.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 #include "node/core/rules/gains_recall.h"
@@ -23,43 +24,6 @@ static bool same_key(const gs_public_key *a, const gs_public_key *b) {
     return memcmp(a, b, sizeof *a) == 0;
 }
 
-/* True if the linked peer has reported no event of this node's key that is missing here. */
-static bool has_all_of_ours(const struct gs_core *core, const struct gs_peer_state *peer) {
-    for (uint32_t i = 0; i < peer->told.count; i++) {
-        const struct gs_head *head = &peer->told.heads[i];
-        const struct gs_origin_state *origin = gs_registry_find(core, &head->origin);
-        bool may_be_ours = origin == NULL || same_key(&origin->key, &core->origins.self->key);
-        if (may_be_ours && gs_vector_seq(&core->origins.applied, &head->origin) < head->seq) {
-            return false;
-        }
-    }
-    return peer->heard;
-}
-
-/* True if no other region has applied an event of this node's earlier incarnations that is missing here. A region shows
- * that by its vector, or by a batch that depends on this incarnation. This is not a proof: the region may apply more
- * later, from its causal queue. */
-static bool has_earlier_incarnations(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->peers.count; i++) {
-        if (core->peers.list[i].heard && !has_all_of_ours(core, &core->peers.list[i])) {
-            return false;
-        }
-    }
-    for (uint32_t i = 0; i < core->origins.count; i++) {
-        const struct gs_origin_state *origin = core->origins.list[i];
-        bool shown = same_key(&origin->key, &core->origins.self->key) || !origin->is_latest ||
-                     gs_origins_is_complete(core, origin) ||
-                     gs_vector_seq(&origin->witnessed, &core->origins.self->origin) > 0;
-        for (uint32_t j = 0; !shown && j < core->peers.count; j++) {
-            shown = same_key(&core->peers.list[j].key, &origin->key) && has_all_of_ours(core, &core->peers.list[j]);
-        }
-        if (!shown) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* Lowers what is final to what `writer` has shown. Its next event is later than its last one, and later than every
  * event that it has applied. */
 static void limit_by(const struct gs_core *core, const struct gs_origin_state *writer,
@@ -75,9 +39,6 @@ static void limit_by(const struct gs_core *core, const struct gs_origin_state *w
 
 static void describe(const struct gs_core *core, const struct gs_command *command, struct gs_verdict_origin *origins) {
     bool known = gs_origins_are_known(core) && !core->mode.waiting_for_peers && !core->mode.catching_up;
-    /* An earlier incarnation may have written a violation record that has not arrived yet. Only its closing excludes
-     * that (gossip/CLOSING.md), and makes it inherited. The weaker evidence is used where closing is switched off. */
-    bool caught_up = core->config.close_after_ms == 0 && has_earlier_incarnations(core);
     /* A compensation may need the rights of bounded counters that this node inherits. */
     bool lacks_rights = !gs_closing_are_own_stored(core);
     bool may_write = known && !core->mode.retired && !lacks_rights && !gs_drain_is_on(core);
@@ -86,18 +47,25 @@ static void describe(const struct gs_core *core, const struct gs_command *comman
         uint64_t seq = gs_vector_seq(&core->origins.applied, &origin->origin);
         seq += origin == core->origins.self ? core->log.writer.count : 0;
         bool owned = origin == core->origins.self || command->result.origins.names[i].is_inherited;
+        /* An earlier incarnation may have written a violation record that has not arrived yet. Only its closing
+         * excludes that (gossip/CLOSING.md), and makes it inherited. */
         bool earlier = same_key(&origin->key, &core->origins.self->key) && core->origins.self->is_latest &&
                        origin->closed == 0; /* a suspension passes it to another region */
         origins[i] = (struct gs_verdict_origin){.seq = seq,
                                                 .acknowledged = known ? seq : 0,
                                                 .is_complete = gs_origins_is_complete(core, origin),
                                                 .is_ours = owned || earlier,
-                                                .may_write = may_write && (owned || (earlier && caught_up))};
+                                                .may_write = may_write && owned};
     }
-    command->request.origins.verdicts->final_clock = known ? gs_clocks_hlc(core) : 0;
+    struct gs_verdict_exchange *exchange = command->request.origins.verdicts;
+    exchange->final_clock = known ? gs_clocks_hlc(core) : 0;
+    exchange->has_drains = gs_drains_open_count(core) > 0;
+    exchange->reaches_writers = known;
     for (uint32_t i = 0; i < core->origins.count; i++) {
-        if (core->origins.list[i] != core->origins.self && !origins[i].is_complete) {
-            limit_by(core, core->origins.list[i], origins, &command->request.origins.verdicts->final_clock);
+        const struct gs_origin_state *origin = core->origins.list[i];
+        if (origin != core->origins.self && !origins[i].is_complete) {
+            limit_by(core, origin, origins, &exchange->final_clock);
+            exchange->reaches_writers &= origin->is_latest && gs_relay_reaches(core, &origin->key);
         }
     }
 }

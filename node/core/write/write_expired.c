@@ -132,10 +132,10 @@ int gs_write_check_reuse(const struct gs_write *write, struct gs_write_result *r
     return 0;
 }
 
-/* The heir of a replaced incarnation discards its rights, unless closings are off or the incarnation has no event. */
+/* The heir of a replaced incarnation discards its rights, unless the incarnation has no event. */
 static bool has_discarder(const struct gs_core *core, const struct gs_rights_holder *share) {
     const struct gs_origin_state *holder = share->rights > 0 ? gs_registry_find(core, &share->origin) : NULL;
-    const bool has_heir = core->config.close_after_ms > 0 && gs_vector_seq(&core->origins.applied, &share->origin) > 0;
+    const bool has_heir = gs_vector_seq(&core->origins.applied, &share->origin) > 0;
     return holder != NULL && (holder->is_latest || has_heir);
 }
 

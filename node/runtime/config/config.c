@@ -331,10 +331,9 @@ static const struct {
                       .least = 10, .most = 3600000},
     [START_WAIT] = {"GS_START_WAIT", "start-wait", "1500", "milliseconds to wait for peers to respond after a start",
                     .least = 0, .most = 600000},
-    [CLOSE_AFTER] =
-        {"GS_CLOSE_AFTER", "close-after", "30000",
-         "milliseconds without new events after which an earlier incarnation of this region is closed; 0: never",
-         .least = 0, .most = UINT64_C(86400000)},
+    [CLOSE_AFTER] = {"GS_CLOSE_AFTER", "close-after", "30000",
+                     "milliseconds without new events after which an earlier incarnation of this region is closed",
+                     .least = 1, .most = UINT64_C(86400000)},
 };
 
 static void print_help(void) {

@@ -101,7 +101,7 @@ struct gs_serve_config {
     uint64_t start_wait_ms;
     uint64_t catch_up_timeout_ms;
     bool awaits_peer, accepts_lost_keys, runs_timers, detects_violations;
-    uint64_t close_after_ms;   /* 0: never */
+    uint64_t close_after_ms;
     uint64_t suspend_after_ms; /* 0: never */
     uint64_t fence_after_ms;   /* 0: only when the peer lease expires */
     uint64_t verify_interval_ms;

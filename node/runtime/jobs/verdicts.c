@@ -37,7 +37,7 @@ static struct gs_command *step(struct gs_verdicts *verdicts) {
     }
     const uint64_t skipped = gs_validator_take_skipped(verdicts->judge);
     if (skipped > 0) {
-        gs_log(GS_LOG_WARNING, "validation_skipped", "cannot validate %llu changes: a history is too long or damaged",
+        gs_log(GS_LOG_WARNING, "validation_skipped", "cannot validate %llu changes: a history is damaged",
                (unsigned long long)skipped);
     }
     return next;

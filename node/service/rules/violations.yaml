@@ -21,8 +21,9 @@
 
       If a region loses its disk, violations among its earlier writes appear in this list late. The regions must first
       agree on which of those writes survived, which takes at least `GS_CLOSE_AFTER` milliseconds (30 seconds by
-      default). If `GS_CLOSE_AFTER` is 0, the regions skip this agreement. If a rollback from the lost disk then
-      arrives within an hour, the region repairs the duplicate.
+      default).
+
+      An event that the nodes could not validate is `flagged` with the rule `unvalidated`.
 
       A *compensation* is the automatic rollback of a violating event. It merges with concurrent writes like any other
       write. If a compensation restores a field while another region sets that field, the two writes conflict. If a

@@ -127,7 +127,7 @@ class ReleasedData(unittest.TestCase):
                     self.assertEqual(done.returncode, 0, done)
                     node.extra.update(DATABASE_URL=url, GS_DATA_DIR=node.directory + "/empty")
                 self.check_store(cluster, node, url)
-                node.extra["GS_CLOSE_AFTER"] = "0"  # inheriting rights writes events, which would change the responses
+                node.extra["GS_CLOSE_AFTER"] = "86400000"  # inheriting rights would change the responses
                 cluster.start()
                 self.check_answers(cluster, lambda node, path: without_incarnations(ask(node, path)))
                 node.stop()
@@ -144,7 +144,7 @@ class ReleasedData(unittest.TestCase):
     def test_a_split_migrates_the_stores(self):
         for release in OPENED:
             with self.subTest(release), Postgres() as server, \
-                    Released(PROGRAM, server, release.commit, start=False, GS_CLOSE_AFTER="0") as cluster:
+                    Released(PROGRAM, server, release.commit, start=False, GS_CLOSE_AFTER="86400000") as cluster:
                 successors = splitting.split(cluster, 2)
                 for region in cluster.nodes:
                     wanted = cluster.expected[region]

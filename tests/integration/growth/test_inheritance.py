@@ -76,7 +76,7 @@ class Inheritance(unittest.TestCase):
             populate(wait_active(cluster[EU]))
             node = splitting.split(cluster, 2, start=False)[0][EU]
             standby = add_process(node, "standby")
-            node.extra = {**node.extra, "GS_CLOSE_AFTER": "0"}  # leaves the closing to the standby
+            node.extra = {**node.extra, "GS_CLOSE_AFTER": "86400000"}  # leaves the closing to the standby
             node.start()
             start_standby(standby)
             node.stop()

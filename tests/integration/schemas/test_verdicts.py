@@ -2,8 +2,6 @@
 
 usage: test_verdicts.py GLOBALSTATE
 """
-import os
-import shutil
 import sys
 import time
 import unittest
@@ -11,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from support.builders import op
 from support.cluster import REGIONS, Cluster, wait_for
-from support.forwarder import PASS, Network
+from support.forwarder import Network
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -188,6 +186,41 @@ class Verdicts(unittest.TestCase):
                              {name: story[3] for name, story in STORIES.items()})
             self.assertEqual(len(node.state("rule_flagged/x")["f"]), 3)
 
+    def test_a_value_that_exceeds_its_limit_again(self):
+        """Each region may shorten a value that is older than its limit."""
+        self.write(EU, {"sized/x": [put("x" * 50)]})
+        self.define("sized", field("register", maxBytes=10), "flag")
+        self.cluster.wait_converged()
+        self.cluster.network.cut_all()
+        self.write(EU, {"sized/x": [put("short")]})
+        later = self.write(US, {"sized/x": [put("x" * 40)]})
+        self.cluster.network.heal()
+        self.settle("end_of_sized")
+        self.assertEqual(self.verdicts(self.cluster[US], "sized"), [("sized", later, "flagged")])
+
+    def test_a_write_that_cannot_be_validated_is_listed(self):
+        cluster = self.enterContext(Cluster(PROGRAM, (EU, US), Network(), GS_ACK_INTERVAL="200"))
+        eu, us = cluster
+        schema = {**field("set", maxSize=1), "onRemoteBreach": "compensate"}
+        cluster.wait_linked()
+        self.assertEqual(eu.call("PUT", "/schema/busy", schema).status, 200)
+        cluster.wait_converged()
+        cluster.network.cut_all()
+        for node in cluster:
+            time.sleep(0.002)
+            node.write("busy/x", add(node.region))
+        for number in range(72):  # more than a rollback reads
+            us.patch("busy/x", put(str(number % 10) * 950000, "/big"), headers={"Prefer": "return=minimal"})
+        schema["fields"]["/n"] = {"type": "counter"}  # a new schema makes the validator rebuild the state
+        self.assertEqual(us.call("PUT", "/schema/busy", schema).status, 200)
+        last = us.call("POST", "/events", {"eventType": "deed", "aggregateType": "busy", "aggregateId": "x",
+                                           "ops": [gain(1, "/n")]}).json["eventId"]
+        cluster.network.heal()
+        listed = wait_for("the record", lambda: [item for item in eu.call("GET", "/violations").json["items"]
+                                                 if item["eventId"] == last], 120)
+        self.assertEqual([(item["done"], item["violations"][0]["rule"]) for item in listed],
+                         [("flagged", "unvalidated")])
+
     def test_the_same_millisecond(self):
         """Events of different regions may have equal clocks."""
         self.define("tie", field("set", maxSize=1))
@@ -297,48 +330,6 @@ class Verdicts(unittest.TestCase):
             refused = self.cluster[region].call("PATCH", "/state/limited/x", {"ops": [gain(left + 1)]})
             self.assertEqual((refused.status, refused.json.get("code")), (422, "rule_violated"))
             self.write(region, {"limited/x": [gain(amount)]})
-
-
-class WithoutClosing(unittest.TestCase):
-    def test_a_compensation_that_returns_from_a_lost_disk_counts_once(self):
-        cluster = self.enterContext(Cluster(PROGRAM, (EU, US), Network(), GS_ACK_INTERVAL="100", GS_CLOSE_AFTER="0"))
-        eu, us, network = cluster[EU], cluster[US], cluster.network
-        data = os.path.join(us.directory, "data")
-        cluster.wait_linked()
-        schema = {**field("bounded_counter", max=50), "onRemoteBreach": "compensate"}
-        self.assertEqual(eu.call("PUT", "/schema/purse", schema).status, 200)
-        cluster.wait_converged()  # without the schema, the write creates a plain counter, which needs no repair
-        us.write("purse/x", gain(1))
-        cluster.wait_converged()
-        network.pause(EU, US)
-        for node in (eu, us):
-            time.sleep(0.002)
-            node.write("purse/x", gain(40 if node is eu else 10), gain(1, "/n"), op("append", "/log", value=1))
-        network.link(EU, US).set(PASS, (US, EU))
-        wait_for("the breach", lambda: eu.state("purse/x")["n"] == 2)
-        eu.write("purse/x", put(True, "/seen"))
-        network.pause_one_way(US, EU)
-        network.link(EU, US).set(PASS, (EU, US))
-        right = {"f": 41, "n": 1, "log": [1], "seen": True}
-        wait_for("the first compensation", lambda: us.state("purse/x") == right, 60)
-        us.kill()
-        network.cut(EU, US)
-        os.rename(data, data + ".lost")
-        network.heal()
-        us.start()
-        wait_for("the second compensation", lambda: eu.state("purse/x") == right, 60)
-        us.stop()
-        shutil.rmtree(data)
-        os.rename(data + ".lost", data)
-        us.start()
-
-        def rollbacks():
-            events = eu.call("GET", "/events/purse/x").json["events"]
-            return [event["data"] for event in events if event["eventType"] == "gs.rollback"]
-
-        wait_for("both compensations", lambda: len(rollbacks()) >= 2, 60)
-        wait_for(lambda: f"the repair of {eu.state('purse/x')}", lambda: "repairs" in rollbacks()[-1], 60)
-        self.assertEqual(eu.state("purse/x"), right)
 
 
 if __name__ == "__main__":

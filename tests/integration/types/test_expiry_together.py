@@ -450,12 +450,6 @@ class OldRights(unittest.TestCase):
         self.restart(us, "200")
         self.assert_created(eu)
 
-    def test_rights_of_a_replaced_incarnation_block_no_creation(self):
-        """Without closings, no region will ever discard them."""
-        eu, _ = self.lose_the_disk()
-        self.restart(eu, "0")
-        wait_for("the creation", lambda: eu.patch("purse/expired", BID, headers={"Wait": "0"}).status == 200)
-
 
 if __name__ == "__main__":
     unittest.main()
