@@ -199,23 +199,26 @@ class Verdicts(unittest.TestCase):
         self.assertEqual(self.verdicts(self.cluster[US], "sized"), [("sized", later, "flagged")])
 
     def test_a_write_that_cannot_be_validated_is_listed(self):
-        cluster = self.enterContext(Cluster(PROGRAM, (EU, US), Network(), GS_ACK_INTERVAL="200"))
+        cluster = self.enterContext(Cluster(PROGRAM, (EU, US), GS_ACK_INTERVAL="200"))
         eu, us = cluster
         schema = {**field("set", maxSize=1), "onRemoteBreach": "compensate"}
         cluster.wait_linked()
         self.assertEqual(eu.call("PUT", "/schema/busy", schema).status, 200)
         cluster.wait_converged()
-        cluster.network.cut_all()
-        for node in cluster:
-            time.sleep(0.002)
-            node.write("busy/x", add(node.region))
+        us.stop()
+        eu.write("busy/x", add(EU))
+        eu.stop()
+        us.start()
+        us.write("busy/x", add(US))
+        self.assertEqual(us.call("DELETE", "/schema/busy").status, 204)  # validating the next writes would be slow
         for number in range(72):  # more than a rollback reads
-            us.patch("busy/x", put(str(number % 10) * 950000, "/big"), headers={"Prefer": "return=minimal"})
-        schema["fields"]["/n"] = {"type": "counter"}  # a new schema makes the validator rebuild the state
+            response = us.patch("busy/x", put(str(number % 10) * 950000, "/big"), headers={"Prefer": "return=minimal"})
+            self.assertLess(response.status, 300, response)
+        schema["fields"]["/n"] = {"type": "counter"}
         self.assertEqual(us.call("PUT", "/schema/busy", schema).status, 200)
         last = us.call("POST", "/events", {"eventType": "deed", "aggregateType": "busy", "aggregateId": "x",
                                            "ops": [gain(1, "/n")]}).json["eventId"]
-        cluster.network.heal()
+        eu.start()
         listed = wait_for("the record", lambda: [item for item in eu.call("GET", "/violations").json["items"]
                                                  if item["eventId"] == last], 120)
         self.assertEqual([(item["done"], item["violations"][0]["rule"]) for item in listed],
