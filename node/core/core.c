@@ -34,6 +34,7 @@
 #include "node/core/peers/removal_time.h"
 #include "node/core/peers/sync.h"
 #include "node/core/recover.h"
+#include "node/core/rules/duplicates.h"
 #include "node/core/rules/unchecked.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/keys.h"
@@ -276,6 +277,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         error = error != 0 ? error : gs_group_seal(core, update);
         error = error != 0 ? error : gs_keep_consider(core, update);
         error = error == 0 && update->keep != NULL ? gs_unchecked_save(core, update) : error;
+        error = error == 0 && update->keep != NULL ? gs_duplicates_save(core, update) : error;
         error = error == 0 && update->keep != NULL ? gs_expiry_list_keep(core, update) : error;
         error = error != 0 ? error : gs_truncate_consider(core, update);
         error = error != 0 ? error : gs_compact_consider(core);

@@ -207,6 +207,7 @@ core_lib = static_library(
     'rules/renames.c',
     'rules/rules.c',
     'rules/size_limit.c',
+    'rules/duplicates.c',
     'rules/unchecked.c',
     'show/bans.c',
     'show/books.c',

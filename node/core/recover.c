@@ -24,6 +24,7 @@
 #include "node/core/receive/apply.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
+#include "node/core/rules/duplicates.h"
 #include "node/core/rules/unchecked.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
@@ -256,6 +257,9 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
     }
     if (strcmp(name, GS_NOTE_ROLLBACKS) == 0) {
         return gs_unchecked_restore(core, bytes);
+    }
+    if (strcmp(name, GS_NOTE_DUPLICATES) == 0) {
+        return gs_duplicates_restore(core, bytes);
     }
     if (strcmp(name, GS_NOTE_TIMER_CRASHES) == 0) {
         return gs_timer_crashes_restore(core, bytes);

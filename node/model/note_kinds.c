@@ -20,6 +20,7 @@ const struct gs_note_kind gs_note_kinds[] = {
     KIND("expiring-cut", IN_STORE, REQUIRED, RESTORED_IN_PLACE, INHERITED, WITHOUT_VALUES),
     KIND("expired-before-merge", IN_STORE, REQUIRED, RESTORED_IN_PLACE, INHERITED, WITHOUT_VALUES),
     KIND("rollbacks", IN_STORE, REQUIRED, RESTORED_IN_PLACE, INHERITED, WITHOUT_VALUES),
+    KIND("duplicates", IN_STORE, REQUIRED, RESTORED_IN_PLACE, INHERITED, WITHOUT_VALUES),
     KIND("unsealed-", IN_STORE, REQUIRED, RESTORED_IN_PLACE, NOT_INHERITED, WITHOUT_VALUES),
     /* What a region must also know after its store was replaced by an empty one. */
     KIND("timeline", IN_STORE_WITH_COPY, REQUIRED, ALWAYS_RESTORED, INHERITED, WITHOUT_VALUES),

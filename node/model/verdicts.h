@@ -4,6 +4,8 @@
 #ifndef GS_NODE_MODEL_VERDICTS_H
 #define GS_NODE_MODEL_VERDICTS_H
 
+#include "gossip/batch.h"
+
 #include <globalstate/hlc.h>
 #include <globalstate/memory.h>
 
@@ -23,6 +25,16 @@ struct gs_verdict_origin {
     uint64_t first_rollback, last_rollback;
 };
 
+enum { GS_DUPLICATES_PER_ROUND = 256 };
+
+/* An event that is to be canceled, because another region has answered its request later. */
+struct gs_duplicate {
+    gs_origin origin;
+    uint64_t seq;
+    gs_hlc clock;
+    struct gs_idempotency key; /* in the core, the request's; in an exchange, that of the write which settles it */
+};
+
 struct gs_verdict_exchange {
     /* Identifies the core instance from which the validator loaded its progress, or is 0 for none. If the running core
      * has a different number, it ignores the input, stores its own number here, and returns the saved progress in
@@ -36,7 +48,7 @@ struct gs_verdict_exchange {
 
     /* The core fills in the members below. */
     bool has_schemas;         /* some type has a schema, or had one */
-    bool has_rollbacks;       /* some rollback is not checked yet */
+    bool has_rollbacks;       /* some rollback is not checked yet, or a duplicate still needs one */
     bool has_due_rollbacks;   /* `origins` has a range of them */
     bool has_drains;          /* some region is drained, and records no violations meanwhile */
     bool reaches_writers;     /* every origin that may still write is running and reachable */
@@ -45,6 +57,8 @@ struct gs_verdict_exchange {
     gs_hlc final_clock;       /* every event that is still to arrive has a greater clock */
     /* the state of each origin in the command's result; in the command's arena */
     const struct gs_verdict_origin *origins;
+    uint32_t duplicate_count; /* of those that this region must cancel now */
+    struct gs_duplicate duplicates[GS_DUPLICATES_PER_ROUND];
 };
 
 #endif

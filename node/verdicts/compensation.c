@@ -22,6 +22,13 @@ bool gs_compensation_is_transient(int error) {
     return false;
 }
 
+void gs_compensation_refuse(struct gs_problem *ret_refusal, int error, const struct gs_problem *problem) {
+    *ret_refusal = *problem;
+    if (problem->code == 0) {
+        gs_problem_set(ret_refusal, error, NULL, "%s", gs_error_message(error));
+    }
+}
+
 int gs_compensation_describe(struct gs_command *command, struct gs_write *write, const struct gs_rollback_plan *plan,
                              struct gs_slice reason) {
     struct gs_buffer data = {0};

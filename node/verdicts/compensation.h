@@ -16,7 +16,7 @@
 int gs_compensation_command(const struct gs_event_cursor *cursor, const struct gs_violating_event *violating,
                             struct gs_command **ret_command, struct gs_problem *problem);
 
-/* The functions below also serve repairs (repair.h). */
+/* The functions below also serve repair.h and duplicate.h. */
 
 /* Plans a rollback of the aggregate of `of`, in the command's arena. Both results are set after an error too. The plan
  * has no states, and needs no closing. */
@@ -26,6 +26,8 @@ int gs_compensation_plan(struct gs_command *command, const struct gs_past *past,
 /* Makes `write` a rollback with the data of `plan`, and lets the command wait for rights. Returns 0 or GS_ENOMEM. */
 int gs_compensation_describe(struct gs_command *command, struct gs_write *write, const struct gs_rollback_plan *plan,
                              struct gs_slice reason);
+/* Copies `problem` into `ret_refusal`, or describes `error` there if `problem` is not set. */
+void gs_compensation_refuse(struct gs_problem *ret_refusal, int error, const struct gs_problem *problem);
 /* True if the same write may succeed later. */
 bool gs_compensation_is_transient(int error);
 

@@ -1,6 +1,7 @@
 #include "node/verdicts/detection.h"
 
 #include "node/history/locate.h"
+#include "node/verdicts/duplicate.h"
 #include "node/verdicts/evaluate.h"
 #include "node/verdicts/violation_record.h"
 
@@ -51,7 +52,7 @@ static int validate(struct run *run, const struct gs_event_cursor *logged, bool 
         violating.compensates = false;
         error = gs_violation_record_exists(run->past, &violating, &exists, &violating.compensates);
     }
-    if (error == 0 && violating.findings.length > 0) {
+    if (error == 0 && violating.findings.length > 0 && !gs_duplicate_precedes(logged, &violating, violation_set)) {
         error = gs_violation_set_add(violation_set, &violating, logged->event);
     }
     gs_buffer_close(&violating.findings);

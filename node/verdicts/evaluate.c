@@ -191,10 +191,8 @@ static int write_finding(const struct gs_event *event, uint32_t change, const st
         gs_buffer_text(&summary, violations->items[i].path.depth > 0 ? " of " : "");
         gs_path_write(&violations->items[i].path, &summary);
     }
-    gs_write_array(out, 3);
-    gs_write_uint(out, change);
-    gs_write_bin(out, json.bytes, json.length);
-    gs_write_bin(out, summary.bytes, summary.length);
+    gs_rule_finding_write(change, gs_slice_make(json.bytes, json.length), gs_slice_make(summary.bytes, summary.length),
+                          out);
     bool failed = json.failed != 0 || summary.failed != 0 || out->failed != 0;
     gs_buffer_close(&json);
     gs_buffer_close(&summary);
@@ -207,6 +205,14 @@ static int write_skipped(const struct gs_event *event, uint32_t change, struct g
                                    .detail = "may break a rule: the aggregate has too many writes since an event that "
                                              "is to be compensated"};
     return write_finding(event, change, &(struct gs_violations){.items = &skipped, .count = 1}, out);
+}
+
+void gs_rule_finding_write(uint32_t change, struct gs_slice violations, struct gs_slice summary,
+                           struct gs_buffer *out) {
+    gs_write_array(out, 3);
+    gs_write_uint(out, change);
+    gs_write_bin(out, violations.bytes, violations.length);
+    gs_write_bin(out, summary.bytes, summary.length);
 }
 
 bool gs_rule_finding_read(struct gs_reader *reader, struct gs_rule_finding *ret_finding) {

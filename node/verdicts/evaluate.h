@@ -56,6 +56,7 @@ struct gs_rule_finding {
     struct gs_slice summary;    /* A human-readable list of the broken rules and their field paths. */
 };
 
+void gs_rule_finding_write(uint32_t change, struct gs_slice violations, struct gs_slice summary, struct gs_buffer *out);
 /* Reads the next finding; false at the end, or if the bytes are not findings. */
 bool gs_rule_finding_read(struct gs_reader *reader, struct gs_rule_finding *ret_finding);
 

@@ -5,6 +5,7 @@ verdicts_lib = static_library(
     'violation_set.c',
     'compensation.c',
     'detection.c',
+    'duplicate.c',
     'evaluate.c',
     'validator.c',
     'past_gains.c',

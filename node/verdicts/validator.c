@@ -3,6 +3,7 @@
 #include "node/script/script.h"
 #include "node/verdicts/compensation.h"
 #include "node/verdicts/detection.h"
+#include "node/verdicts/duplicate.h"
 #include "node/verdicts/progress.h"
 #include "node/verdicts/repair.h"
 #include "node/verdicts/violation_record.h"
@@ -19,15 +20,17 @@ enum {
 struct gs_validator {
     struct gs_detection detection;
     struct gs_repairs repairs;
+    struct gs_cancellations cancellations;
     struct gs_verdict_exchange exchange;
     uint64_t instance; /* of the core that `detection` belongs to */
     uint64_t saved_ms;
     uint64_t round;
     bool is_idle;
+    bool has_settled;                     /* this round has settled a duplicate */
     bool has_written;                     /* the last response was that of a violation record that was written */
     struct gs_command *facts;             /* the first command of the round; owned */
     struct gs_command *write;             /* the violation record under way; owned */
-    struct gs_violating_event *violating; /* that it is about; NULL if the write is a repair */
+    struct gs_violating_event *violating; /* that it is about; NULL for a repair or a duplicate */
     uint32_t conflicts;                   /* of its compensation */
     struct gs_problem refusal;            /* why it cannot be compensated; code 0: it may be */
     struct gs_past_records read;          /* records of the current step */
@@ -92,7 +95,7 @@ static void offer_progress(struct gs_validator *validator) {
 struct gs_command *gs_validator_begin(struct gs_validator *validator) {
     end_round(validator);
     validator->round++;
-    validator->has_written = validator->repairs.is_behind = false;
+    validator->has_written = validator->has_settled = validator->repairs.is_behind = false;
     validator->facts = gs_command_new(GS_COMMAND_ORIGINS);
     if (validator->facts != NULL) {
         validator->exchange.instance = validator->instance;
@@ -105,7 +108,8 @@ struct gs_command *gs_validator_begin(struct gs_validator *validator) {
 
 bool gs_validator_needs_log(const struct gs_validator *validator) {
     return validator->facts != NULL && validator->facts->error == 0 &&
-           (validator->exchange.has_schemas || validator->exchange.has_due_rollbacks);
+           (validator->exchange.has_schemas || validator->exchange.has_due_rollbacks ||
+            validator->exchange.duplicate_count > 0);
 }
 
 /* True if the sweep has passed events that this log lacks: the progress is that of another log. */
@@ -169,13 +173,6 @@ static int detect(struct gs_validator *validator, const struct gs_past *past) {
     return error;
 }
 
-static void reject(struct gs_validator *validator, int error, const struct gs_problem *problem) {
-    validator->refusal = *problem;
-    if (problem->code == 0) {
-        gs_problem_set(&validator->refusal, error, NULL, "%s", gs_error_message(error));
-    }
-}
-
 /* Leaves `validator->violating` set if it needs another write in this round. */
 static void take_response(struct gs_validator *validator) {
     const struct gs_command *answered = validator->write;
@@ -187,7 +184,8 @@ static void take_response(struct gs_validator *validator) {
         gs_violation_set_mark_decided(&validator->detection.violation_set, violating);
         validator->violating = NULL;
     } else if (compensated && !gs_compensation_is_transient(error)) {
-        reject(validator, error, answered->error != 0 ? &answered->problem : &answered->result.write.items[0].problem);
+        gs_compensation_refuse(&validator->refusal, error,
+                               answered->error != 0 ? &answered->problem : &answered->result.write.items[0].problem);
     } else if (error != GS_EVERSIONCONFLICT || ++validator->conflicts == CONFLICTS_MAX) {
         validator->violating = NULL;
     }
@@ -239,7 +237,7 @@ static void prepare_write(struct gs_validator *validator, const struct gs_past *
         struct gs_problem problem = {0};
         error = gs_compensation_command(&logged, violating, &validator->write, &problem);
         if (error != 0 && !gs_compensation_is_transient(error)) {
-            reject(validator, error, &problem);
+            gs_compensation_refuse(&validator->refusal, error, &problem);
             flag(validator, past, logged.event);
         }
     } else if (error == 0) {
@@ -278,7 +276,12 @@ struct gs_command *gs_validator_step(struct gs_validator *validator, struct gs_h
                                  .keeps_actors = true};
     int error = validator->facts->error != 0 || (reader == NULL && gs_validator_needs_log(validator)) ? GS_EBUSY : 0;
     bool may_repair = validator->exchange.has_due_rollbacks;
-    if (validator->write != NULL && validator->violating == NULL) {
+    if (validator->write != NULL && validator->write->request.write.writes->idempotency.present) {
+        validator->has_settled |= gs_cancellations_answer(&validator->cancellations, validator->write);
+        gs_command_free(validator->write);
+        validator->write = NULL;
+        may_repair = false;
+    } else if (validator->write != NULL && validator->violating == NULL) {
         const struct gs_command *repair = validator->write;
         may_repair = gs_repairs_answer(&validator->repairs,
                                        repair->error != 0 ? repair->error : repair->result.write.items[0].error);
@@ -287,12 +290,16 @@ struct gs_command *gs_validator_step(struct gs_validator *validator, struct gs_h
     } else if (validator->write != NULL) {
         take_response(validator);
     } else if (error == 0) {
+        gs_cancellations_begin(&validator->cancellations, &validator->exchange);
         error = detect(validator, &past);
     }
     if (error == 0 && reader != NULL) {
         prepare_next(validator, &past);
         if (validator->write == NULL && may_repair) {
             validator->write = gs_repairs_next(&validator->repairs, &past, &validator->exchange);
+        }
+        if (validator->write == NULL) {
+            validator->write = gs_cancellations_next(&validator->cancellations, &past, &validator->exchange);
         }
     } else if (error != 0) {
         validator->is_idle = validator->has_written = validator->detection.is_behind = false;
@@ -302,11 +309,13 @@ struct gs_command *gs_validator_step(struct gs_validator *validator, struct gs_h
 }
 
 bool gs_validator_is_repeating(const struct gs_validator *validator) {
-    return validator->write != NULL && (validator->conflicts > 0 || validator->refusal.code != 0);
+    return validator->write != NULL &&
+           (validator->conflicts > 0 || validator->refusal.code != 0 || validator->cancellations.refusal.code != 0);
 }
 
 bool gs_validator_is_behind(const struct gs_validator *validator) {
-    return validator->detection.is_behind || validator->has_written || validator->repairs.is_behind;
+    return validator->detection.is_behind || validator->has_written || validator->has_settled ||
+           validator->repairs.is_behind;
 }
 
 bool gs_validator_found_damage(const struct gs_validator *validator) {

@@ -241,7 +241,9 @@ class Recipes(Draws):
             yield self.step("retry", self.any_region(), of=rejected)
         yield self.touch(keyed=True) if type_of(self.key) == VOLATILE_TYPE else self.patch(
             op("increment", "/claims", by=1), keyed=True)
-        yield self.step("retry", self.any_region(), of=self.count)
+        number = self.count
+        for region in [self.any_region()] if self.world.is_linked else [group[0] for group in self.world.groups]:
+            yield self.step("retry", region, of=number)
 
     def make_listener(self) -> Steps:
         rng = self.rng

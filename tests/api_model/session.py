@@ -62,6 +62,7 @@ class Sent:
     answer: Answer
     keys: list[str]
     actor: str
+    step: Optional[Step] = None  # of a write that writes.py can send again
 
 
 class Session:
@@ -78,6 +79,7 @@ class Session:
         self.entry_ids: dict[Any, dict[Any, list[str]]] = collections.defaultdict(dict)  # see entry_ids.py
         self.log_reads: dict[str, tuple[str, frozenset[Event]]] = {}  # the last `since` token, and what it covers
         self.verdicts: list[Any] = []  # see verdicts.py
+        self.duplicates: list[Event] = []  # that await their cancellation; see duplicates.py
         self.listeners: dict[str, Any] = {}  # see listeners.py
         self.queue: Any = None  # see workers.py
         self.involved: Collection[str] = KEYS  # the aggregates whose expiry can affect the current step
@@ -138,7 +140,8 @@ class Session:
             identity = getattr(self.player_events.get(item["eventId"]), "identity", None)
         elif not item["actor"].startswith("step") or identity[1].startswith("gs.") and identity[1] != "gs.rollback":
             return None
-        found = next((event for event in self.world.known[region] if event.identity == identity), None)
+        same = [event for event in self.world.known[region] if event.identity == identity]  # several are duplicates
+        found = next((event for event in same if len(same) == 1 or event.region == item["region"].split("~")[0]), None)
         if found is None:
             raise Difference(f"{what}: an event that was refused or cannot be here", f"{region}: {text(item)}")
         return found

@@ -2,6 +2,7 @@
 from dataclasses import dataclass
 
 import audits
+import duplicates
 import rules
 import undo
 from outcomes import Difference, Skip, Undetermined, expect, text
@@ -105,6 +106,7 @@ def merge(session: Session, separated: list[Event], groups: Groups) -> None:
     verdicts = breaches(world, separated)
     if any(len(set(map(world.owns, verdict.event.changes))) > 1 for verdict in verdicts):
         raise Undetermined("a violation by an event whose aggregates a split has separated")
+    canceled = duplicates.cancel(session, bool(verdicts))
     compensate(world, verdicts)
     session.verdicts += verdicts
     if verdicts:
@@ -113,7 +115,7 @@ def merge(session: Session, separated: list[Event], groups: Groups) -> None:
         if world.schema(key).ttl or any(key in verdict.event.changes for verdict in verdicts) or (
                 session.has_expired(key, REGIONS[0]) or any(event.drops_rights for event in events)):
             session.settle("after the regions met", key, REGIONS)
-        elif events and world.owns(key):
+        elif events and world.owns(key) and key not in canceled:
             audits.after_merge(world, key, events, session.fetch(key, REGIONS[0]))
             for region in REGIONS:
                 session.verify("after the regions met", key, region)

@@ -4,6 +4,7 @@ from typing import Any, Optional
 
 import access
 import audits
+import duplicates
 import entry_ids
 import known
 from loans import Loans
@@ -240,7 +241,7 @@ class Write:
         is_recorded = b'"status":503' not in answer.body and b'"reason":"unreachable"' not in answer.body
         is_kept = not is_refused or self.is_marked and (answer.status == 207 or is_final(answer))
         if self.step.get("keyed") and is_kept and is_recorded:
-            self.session.sent[self.step["n"]] = Sent(request, self.region, answer, self.keys, self.actor)
+            self.session.sent[self.step["n"]] = Sent(request, self.region, answer, self.keys, self.actor, self.step)
         self.follow_up(answer)
         loans.check(self.written)
         # A rejected request may not have waited for its causal token.
@@ -485,11 +486,29 @@ def event_summaries(body: dict[str, Any], with_ops: bool) -> list[Any]:
             for event in body.get("events", [body])]
 
 
+def apply_again(session: Session, sent: Sent, region: str) -> None:
+    """The region lacks the request's events, so it decides the request itself. duplicates.py has the end."""
+    number = sent.step["n"]
+    again, earlier = Write(session, {**sent.step, "in": region}), session.written[number]
+    if again.request()[:3] != sent.request[:3] or again.home_is_unreachable():
+        raise Skip("the request cannot be repeated unchanged")
+    session.written[number] = []
+    try:
+        again.play()
+    finally:
+        later = session.written[number]
+        session.written[number] = later or earlier
+    duplicates.note(session, earlier, later)
+
+
 def retry(session: Session, step: Step) -> None:
     """Repeats a request with its key, possibly in another region, or (`altered`) sends another one under that key."""
     sent, region, world = session.sent.get(step["of"]), step["in"], session.world
     if sent is None or any(world.schema(key).ttl for key in sent.keys):
         raise Skip("no durable write with a key to repeat")
+    if not world.is_linked and not step.get("altered") and duplicates.is_possible(session, step["of"], region):
+        apply_again(session, sent, region)
+        return
     if not world.is_linked and (region != sent.region or any(world.schema(key).has_homes for key in sent.keys)):
         raise Skip("the region may not have heard of the first request")
     if not world.owns(*sent.keys):

@@ -83,6 +83,7 @@ process_tests = [
   ['members', files('membership/test_members.py'), [], 240],
   ['causal', files('api/test_causal.py'), [], 180],
   ['conflicts', files('history/test_conflicts.py'), [], 180],
+  ['duplicates', files('api/test_duplicates.py'), [], 180],
   ['bounded_counters', files('ownership/test_bounded_counter.py'), [], 180],
   ['grants', files('ownership/test_grants.py'), [], 240],
   ['local_play', files('ownership/test_local_play.py'), [], 240],

@@ -259,6 +259,14 @@ test('simulation-expiry', executable(
   kwargs: unoptimized_test,
 ), suite: 'simulation', timeout: 120)
 
+test('simulation-duplicates', executable(
+  'test_duplicates',
+  files('test_duplicates.c'),
+  link_with: simulation,
+  dependencies: [core, verdicts, test_batches, cmocka],
+  kwargs: unoptimized_test,
+), suite: 'simulation', timeout: 120)
+
 test('simulation-expiry-rollbacks', executable(
   'test_expiry_rollbacks',
   files('expiry_observers.c', 'old_expiries.c', 'test_expiry_rollbacks.c'),

@@ -93,6 +93,12 @@ bool gs_forms_may_write(const struct gs_core *core, uint32_t form) {
     return form <= core->config.reads && gs_forms_who_lacks(core, form) == NULL;
 }
 
+bool gs_forms_has_reached(const struct gs_core *core, uint32_t form) {
+    const gs_public_key *own = &core->config.keys.public_key;
+    return gs_forms_may_write(core, form) &&
+           (find_declared(core, own, false).reads >= form || !gs_joining_has_written(core, own));
+}
+
 bool gs_forms_are_declared(const struct gs_core *core, const char *location, bool *ret_moved) {
     struct declared ours = find_declared(core, &core->config.keys.public_key, true);
     *ret_moved = strcmp(ours.location, location) != 0;

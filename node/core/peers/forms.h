@@ -37,6 +37,8 @@ struct gs_update;
 const char *gs_forms_who_lacks(const struct gs_core *core, uint32_t form);
 /* True if this node has the feature level, and no member lacks it. */
 bool gs_forms_may_write(const struct gs_core *core, uint32_t form);
+/* The same, but false while this node replays the events that it stored before it had the level. */
+bool gs_forms_has_reached(const struct gs_core *core, uint32_t form);
 
 /* True if the log has this node's current feature level, software version and location. Sets `*ret_moved` to whether
  * the location in the log differs from `location`. */

@@ -7,6 +7,7 @@
 #include "node/core/receive/held.h"
 #include "node/core/receive/private.h"
 #include "node/core/replica.h"
+#include "node/core/rules/duplicates.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
 #include "node/core/state/foreign.h"
@@ -113,8 +114,9 @@ int gs_events_admit(struct gs_core *core, const struct gs_origin_state *origin, 
 /* `first` is the entry of an earlier event with the same key, or NULL. */
 static int note_key(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event,
                     const struct gs_idempotency_entry *first, const uint64_t *versions) {
-    if (first != NULL) {
-        return gs_ledger_duplicate(core, &head->origin, event, first);
+    const int error = first != NULL ? gs_ledger_duplicate(core, &head->origin, event, first) : 0;
+    if (error != 0 || (first != NULL && !gs_duplicates_notice(core, &head->origin, event, first))) {
+        return error;
     }
     return gs_idempotency_add(core, event, &head->origin, versions);
 }

@@ -9,6 +9,7 @@
 #include "node/core/peers/relay.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
+#include "node/core/rules/duplicates.h"
 #include "node/core/rules/gains_recall.h"
 #include "node/core/rules/private.h"
 #include "node/core/rules/unchecked.h"
@@ -16,6 +17,7 @@
 #include "node/model/truncation.h"
 #include "node/model/verdicts.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 enum { REPAIR_ROUNDS = 3 };
@@ -124,13 +126,15 @@ int gs_judging_command(struct gs_core *core, struct gs_command *command, struct 
     }
     describe(core, command, origins);
     command->error = gs_unchecked_exchange(core, checked, origins, update);
-    exchange->has_rollbacks = exchange->has_due_rollbacks = false;
+    exchange->origins = origins;
+    gs_duplicates_exchange(core, exchange);
+    exchange->has_rollbacks = core->rules->judging.duplicate_count > 0;
+    exchange->has_due_rollbacks = false;
     for (uint32_t i = 0; i < core->origins.count; i++) {
         exchange->has_rollbacks |=
             gs_vector_seq(&core->rules->judging.first_rollbacks, &core->origins.list[i]->origin) > 0;
         exchange->has_due_rollbacks |= origins[i].last_rollback > 0;
     }
-    exchange->origins = origins;
     exchange->has_schemas = core->rules->judging.has_schemas;
     exchange->now_ms = core->now_ms;
     exchange->stored_position = core->log.position;
@@ -185,7 +189,8 @@ int gs_judging_limit_truncation(struct gs_core *core, struct gs_truncation *trun
     const bool may_repair = !core->mode.retired && !gs_drain_is_on(core);
     const bool is_idle = has_validated(judging, core->log.position) && judging->first_rollbacks.count == 0;
     int error = judging->next_position == 0 || is_idle ? choose_bound(core, truncation) : 0;
-    if (error == 0 && has_validated(judging, judging->next_position) && (!may_repair || has_repaired(judging))) {
+    if (error == 0 && judging->duplicate_count == 0 && has_validated(judging, judging->next_position) &&
+        (!may_repair || has_repaired(judging))) {
         judging->bound.position = judging->next_bound.position;
         error = gs_vector_copy(&judging->bound.stable, &judging->next_bound.stable);
         error = error != 0 ? error : choose_bound(core, truncation);
@@ -228,6 +233,7 @@ void gs_judging_retention(const struct gs_core *core, struct gs_retention *ret_r
 }
 
 void gs_judging_close(struct gs_judging *judging) {
+    free(judging->duplicates);
     gs_vector_close(&judging->first_rollbacks);
     gs_vector_close(&judging->last_rollbacks);
     gs_vector_close(&judging->awaited);

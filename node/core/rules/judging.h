@@ -38,6 +38,9 @@ struct gs_judging {
     struct gs_vector awaited;              /* the last rollbacks of the current round */
     struct gs_vector first_rollbacks, last_rollbacks; /* the ranges of unchecked.h */
     bool has_unsaved_rollbacks;
+    struct gs_duplicate *duplicates; /* owned; the unsettled ones of duplicates.h, oldest first */
+    uint32_t duplicate_count, duplicate_capacity;
+    bool has_duplicates_file; /* the next checkpoint must write or clear it */
 };
 
 /* Responds to a GS_COMMAND_ORIGINS from the validator that detects violations (node/model/verdicts.h). Saves the

@@ -294,12 +294,16 @@ void gs_idempotency_handed_out(struct gs_core *core, int error) {
 static int remember(struct gs_core *core, const struct gs_idempotency_entry *wanted, const uint64_t *versions) {
     size_t size = wanted->version_count * sizeof *versions;
     struct gs_slice name = gs_slice_make(wanted->name, sizeof wanted->name);
-    /* It may be of long ago: recovery passes all there ever were. And two requests with one key may have crossed in two
-     * regions: both were carried out, the first one known here answers for both (and the ledger tells:
-     * gs_ledger_duplicate). */
+    struct gs_idempotency_entry *old = (struct gs_idempotency_entry *)gs_table_find(&core->idempotency->table, name);
+    /* It may be of long ago: recovery passes all there ever were. */
     if (gs_clocks_have_passed(core, gs_hlc_ms(wanted->clock) + core->config.idempotency_ms) ||
-        gs_table_find(&core->idempotency->table, name) != NULL) {
+        (old != NULL && old->seq == wanted->seq && gs_origin_equal(&old->origin, &wanted->origin))) {
         return 0;
+    }
+    if (old != NULL) { /* It is superseded (rules/duplicates.h), but the journal numbers entries consecutively. */
+        gs_table_remove(&core->idempotency->table, &old->entry);
+        old->entry.key = gs_slice_make(&old->number, sizeof old->number);
+        (void)gs_table_insert(&core->idempotency->table, &old->entry);
     }
     struct gs_idempotency_entry *entry = calloc(1, sizeof *entry + size);
     if (entry == NULL) {

@@ -56,7 +56,7 @@ struct gs_ledger;
 /* An event was just applied to `cell`: records what it met there. `alone`: its writer had not seen all that its own
  * origin had written, so one origin may have written both sides. 0 or GS_ENOMEM. */
 int gs_ledger_meet(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta, bool alone);
-/* An event was just applied whose request is known already, from another region: the two crossed, and both count (G9).
+/* An event was just applied whose request is known already, from another region: the two crossed (G9).
  * Records it for each aggregate that the event has changed. 0 or GS_ENOMEM. */
 int gs_ledger_duplicate(struct gs_core *core, const gs_origin *origin, const struct gs_event *event,
                         const struct gs_idempotency_entry *first);

@@ -55,6 +55,23 @@ static void use_suffix(const struct gs_write_change *change, uint16_t suffix) {
     write_hex(bytes, SUFFIX_DIGITS, find_digits(change->aggregate_id) + STEM_DIGITS);
 }
 
+/* A recorded rejection names no ID that could show a seed. */
+bool gs_new_id_same_request(const struct gs_event *event, const uint8_t recorded[16]) {
+    uint8_t hash[HASH_SIZE];
+    char digits[GS_NEW_ID_DIGITS];
+    size_t skipped = 0;
+    gs_hash16("gs-new-id-v1", event->idempotency.request, SEED_SIZE, "", 0, hash);
+    write_hex(hash, sizeof digits, digits);
+    for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
+        if (gs_slice_is(on->aggregate_type, GS_REQUEST_TYPE) ||
+            (on->aggregate_id.length >= sizeof digits &&
+             memcmp(find_digits(on->aggregate_id), digits, sizeof digits) == 0)) {
+            skipped = SEED_SIZE;
+        }
+    }
+    return memcmp(event->idempotency.request + skipped, recorded + skipped, HASH_SIZE - skipped) == 0;
+}
+
 uint64_t gs_new_id_pack_version(const struct gs_event *event, uint32_t index, uint64_t version) {
     const struct gs_slice id = event->changes[index].aggregate_id;
     char stem[STEM_DIGITS];

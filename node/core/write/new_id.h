@@ -31,6 +31,9 @@ void gs_new_id_choose(const struct gs_core *core, struct gs_command *command);
 uint32_t gs_new_id_derive(const struct gs_core *core, const uint8_t seed[32], uint32_t index, struct gs_slice type,
                           struct gs_slice id);
 
+/* True if `recorded` is the hash of the event's request, possibly with another region's seed. */
+bool gs_new_id_same_request(const struct gs_event *event, const uint8_t recorded[16]);
+
 /* Returns the value that an idempotency entry stores for the event's change `index`. It is the aggregate's new
  * `version`, with the suffix of a node-chosen ID, if there is one, in the top bits. */
 uint64_t gs_new_id_pack_version(const struct gs_event *event, uint32_t index, uint64_t version);

@@ -33,7 +33,7 @@ export const RULES = {
   disable_wins: "For this flag, disable wins over enable.",
   all_kept: "All values are retained until the next write.",
   type_precedence: "The regions created fields of different types with the same name. Both are retained, and a fixed precedence of types selects the visible one.",
-  crossed_requests: "Two regions executed the same request before either write had replicated. Both writes apply.",
+  crossed_requests: "Two regions executed the same request before either write had replicated. The earlier write is canceled.",
   reused_id: "A write reused the ID of an expired aggregate that another region had renewed. The old data was deleted.",
   crossed_keys: "Two regions executed different requests with the same Idempotency-Key. Both writes apply.",
 };

@@ -93,7 +93,8 @@ LedgerEntry:
         - `crossed_requests`: two regions concurrently executed the same request with the same `Idempotency-Key`.
         - `crossed_keys`: two regions concurrently executed different requests with the same `Idempotency-Key`.
 
-        In both cases, both events take effect. The values of the entry are the two event IDs, the earlier one first.
+        The values of the entry are the two event IDs, the earlier one first. With `crossed_requests`, the earlier
+        event is canceled. With `crossed_keys`, both events stay in effect.
 
         `reused_id` comes only from releases before 0.9, in which a write could replace an expired aggregate that another
         region had renewed. The winner's value is the ID of the deletion, and the loser's is the ID of the renewal.

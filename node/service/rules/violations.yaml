@@ -10,7 +10,8 @@
       Returns events that were valid in their own region but violate a rule in combination with concurrent events,
       oldest first. If two events are valid separately and invalid together, the later one is reported. Events are
       ordered by timestamp and then by region, so every region reports the same event. The list orders the events of one
-      millisecond by the text of their ids.
+      millisecond by the text of their ids. The list also has the duplicates of retried requests that were spent before
+      their cancellation, under the rule `duplicate`.
 
       An event is evaluated only when no earlier event can still arrive. An unavailable region therefore delays the
       detection of violations, but this delay does not block reads or writes.
@@ -75,6 +76,6 @@ EventViolation:
     reason:
       type: string
       description: >-
-        The reason why the event could not be compensated. Present only if the schema requests compensation and `done`
-        is `flagged`.
+        The reason why the event could not be compensated. Present only if `done` is `flagged`, and the schema requests
+        compensation or the event is a duplicate.
     violations: {type: array, items: {$ref: "#/components/schemas/Violation"}}

@@ -223,7 +223,7 @@ class Conflicts(unittest.TestCase):
             self.assertEqual(self.ledger(region, "player/calm")["conflicts"], [])
 
     def test_requests_that_crossed(self):
-        """One request, sent to two regions that cannot hear each other: both count, both are told, in every region."""
+        """One request, sent to two regions that cannot hear each other: every region lists both events, and the later counts."""
         body = {"eventType": "trade.settled", "changes": [
             {"aggregateType": "player", "aggregateId": f"crossed-{i}",
              "ops": [{"op": "increment", "path": "/gold", "by": 5}]} for i in range(2)]}
@@ -243,10 +243,10 @@ class Conflicts(unittest.TestCase):
                 entry, = self.ledger(region, f"player/crossed-{i}")["conflicts"]
                 self.assertEqual((entry["path"], entry["type"], entry["rule"]), ("", "event", "crossed_requests"))
                 self.assertEqual([entry["winner"]["value"], entry["losers"][0]["value"]], ids)
-                self.assertEqual(self.cluster[region].state(f"player/crossed-{i}"), {"gold": 10})
+                wait_for("one effect", lambda: self.cluster[region].state(f"player/crossed-{i}") == {"gold": 5})
             again = self.cluster[region].call("POST", "/events", body, headers={"Idempotency-Key": "crossed"})
             self.assertEqual(again.status, 200, again)
-            self.assertIn(again.json["eventId"], ids)
+            self.assertEqual(again.json["eventId"], ids[1])
 
     def test_large_values_are_told_by_size(self):
         self.network.cut_all()
