@@ -73,19 +73,23 @@ static bool is_due(const struct gs_core *core, const struct gs_verdict_origin *o
     return may_write && is_replicated;
 }
 
-/* Returns 1 if the duplicate needs no cancellation, 0 if it does, or an error of the key files. A fork or a suspension
- * may have removed the later event from the log. */
-static int is_obsolete(const struct gs_core *core, const struct gs_duplicate *duplicate,
-                       const struct gs_idempotency *derived) {
+/* Returns 1 if the duplicate needs no cancellation, 0 if it may, or an error of the key files, which only `may_block`
+ * reads. A fork or a suspension may have removed either event from the log. */
+static int is_obsolete(const struct gs_core *core, const struct gs_duplicate *duplicate, bool may_block) {
+    const struct gs_idempotency derived = derive_key(duplicate);
+    const struct gs_idempotency_entry *settled = gs_idempotency_find(core, &derived);
+    const struct gs_idempotency_entry *survivor = gs_idempotency_find(core, &duplicate->key);
     struct gs_arena arena = {0};
-    const struct gs_idempotency_entry *settled = NULL;
-    const struct gs_idempotency_entry *survivor = NULL;
-    int error = gs_idempotency_search(core, derived, &arena, &settled);
-    error = error != 0 ? error : gs_idempotency_search(core, &duplicate->key, &arena, &survivor);
-    const bool is = settled != NULL || survivor == NULL ||
-                    (survivor->seq == duplicate->seq && gs_origin_equal(&survivor->origin, &duplicate->origin));
+    int error = may_block ? gs_idempotency_search(core, &derived, &arena, &settled) : 0;
+    error = error == 0 && may_block ? gs_idempotency_search(core, &duplicate->key, &arena, &survivor) : error;
+    const bool is_alone =
+        survivor == NULL ? may_block
+                         : survivor->seq == duplicate->seq && gs_origin_equal(&survivor->origin, &duplicate->origin);
+    const bool is_lost = gs_vector_seq(&core->origins.applied, &duplicate->origin) < duplicate->seq &&
+                         !gs_origin_equal(&duplicate->origin, &core->origins.self->origin);
+    const bool has_expired = gs_clocks_have_passed(core, gs_hlc_ms(duplicate->clock) + core->config.idempotency_ms);
     gs_arena_close(&arena);
-    return error != 0 ? error : is;
+    return error != 0 ? error : settled != NULL || is_alone || is_lost || has_expired;
 }
 
 /* The newest come first, because a later write of a batch may have spent what an earlier one gave. */
@@ -95,18 +99,14 @@ void gs_duplicates_exchange(struct gs_core *core, struct gs_verdict_exchange *ex
     exchange->duplicate_count = 0;
     for (uint32_t i = judging->duplicate_count, searches = 0; i-- > 0;) {
         struct gs_duplicate duplicate = judging->duplicates[i];
-        const struct gs_idempotency derived = derive_key(&duplicate);
-        int result = gs_idempotency_find(core, &derived) != NULL ||
-                     gs_clocks_have_passed(core, gs_hlc_ms(duplicate.clock) + core->config.idempotency_ms);
-        const bool is_next =
-            result == 0 && searches < GS_DUPLICATES_PER_ROUND && is_due(core, exchange->origins, &duplicate);
-        searches += is_next;
-        result = is_next ? is_obsolete(core, &duplicate, &derived) : result;
+        const bool is_next = searches < GS_DUPLICATES_PER_ROUND && is_due(core, exchange->origins, &duplicate);
+        const int result = is_obsolete(core, &duplicate, is_next);
+        searches += is_next && result <= 0;
         if (result <= 0) {
             judging->duplicates[--first_kept] = duplicate;
         }
         if (result == 0 && is_next) {
-            duplicate.key = derived;
+            duplicate.key = derive_key(&duplicate);
             exchange->duplicates[exchange->duplicate_count++] = duplicate;
         }
     }

@@ -86,6 +86,7 @@ class Duplicates(unittest.TestCase):
         cls.send("delete", "DELETE", "/state/a/deleted")
         cls.patch("a/set", op("set", "/name", value="ada"), op("add", "/items", value="hat"))
         cls.patch("a/created", op("create", "/gems", type="bounded_counter", initial=20))
+        eu.write("a/rejected", add(5))
         cls.patch("a/once", add(100), once="gift")
         cls.patch("a/sold", op("add", "/items", value="sword"))
         eu.write("a/sold", op("remove", "/items", value="sword"))
@@ -94,6 +95,10 @@ class Duplicates(unittest.TestCase):
         for name in ("a/spent", "purse/spent", "a/debt"):
             for node in (eu, us):
                 node.write(name, add(-80))
+        for node, headers, status in ((eu, {}, 200), (us, {"Prefer": "retry"}, 409)):
+            time.sleep(0.003)
+            node.write("a/rejected", op("require", "/gems", min=5), op("add", "/items", value="hat"), status=status,
+                       headers={"Idempotency-Key": "rejected", **headers})
         for node, amount in ((eu, 1), (us, 2)):
             node.write("a/different", add(amount), headers={"Idempotency-Key": "reused"})
 
@@ -146,6 +151,9 @@ class Duplicates(unittest.TestCase):
     def test_a_name_stays_used(self):
         self.expect_canceled("a/once", {"gems": 100})
         self.assertTrue(self.cluster[EU].write("a/once", add(100), once="gift").json["alreadyApplied"])
+
+    def test_a_later_rejection_stays_true(self):
+        self.expect_canceled("a/rejected", {"gems": 5})
 
     def test_a_bounded_counter(self):
         self.expect_canceled("a/bounded", {"gems": 100})
