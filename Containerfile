@@ -10,6 +10,8 @@ RUN apt-get update \
         $(awk '$1 == "run" || $1 == "image" { print $2 }' /source/deploy/packages.txt)
 
 FROM packages AS program
+# Debian's GCC is too old for C23.
+RUN DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends clang-22
 COPY VERSION meson.build meson_options.txt /source/
 COPY include /source/include
 COPY crdt /source/crdt
@@ -18,7 +20,7 @@ COPY sql /source/sql
 COPY clients/c /source/clients/c
 COPY node /source/node
 COPY deploy/production.env /source/deploy/
-RUN meson setup --buildtype=release -Dtests=false /build /source \
+RUN CC=clang-22 meson setup --buildtype=release -Dtests=false /build /source \
     && meson compile -C /build globalstate \
     && cp /build/node/cli/globalstate /globalstate
 

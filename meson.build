@@ -2,11 +2,15 @@ project(
   'globalstate', 'c',
   version: files('VERSION'),
   meson_version: '>=1.0.0',
-  default_options: ['c_std=c11', 'warning_level=2', 'buildtype=debugoptimized'],
+  default_options: ['warning_level=2', 'buildtype=debugoptimized'],
 )
 
 cc = meson.get_compiler('c')
+if not cc.version().version_compare(cc.get_id() == 'clang' ? '>=22' : '>=16')
+  error('Global State needs GCC 16 or Clang 22, but CC selects @0@ @1@.'.format(cc.get_id(), cc.version()))
+endif
 add_project_arguments(
+  '-std=c23', # Debian 12's Meson does not accept this value for c_std.
   cc.get_supported_arguments([
     '-Wconversion', '-Wshadow', '-Wstrict-prototypes', '-Wmissing-prototypes', '-Wvla', '-Wundef', '-Wpointer-arith',
     '-Wformat=2', '-fno-common', '-fstack-protector-strong', '-fno-omit-frame-pointer',

@@ -110,7 +110,7 @@ class Run:
 
     @staticmethod
     def can_fix_layout() -> bool:
-        """GCC 12's TSan wants less randomness in the address space than newer kernels give."""
+        """TSan wants less randomness in the address space than newer kernels give."""
         return subprocess.run(["setarch", "-R", "true"], stderr=subprocess.DEVNULL, check=False).returncode == 0
 
     def minutes(self) -> float:

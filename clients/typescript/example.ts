@@ -1,7 +1,6 @@
 // Players win battles, and everybody sees it at once. Stop the node meanwhile, and start it again: nothing is lost.
-// README.md says how to install globalstate. Then: npm install ws; tsc; node example.js
+// README.md says how to install globalstate. Then: tsc; node example.js
 import { GlobalState } from "globalstate";
-import WebSocket from "ws"; // Node 22 and browsers have one
 
 interface Player {
     gold: number;
@@ -10,7 +9,7 @@ interface Player {
 
 // Addresses of regions, the nearest first.
 const regions = JSON.parse(process.env["REGIONS"] ?? '["http://localhost:8087"]');
-const gs = new GlobalState({ regions, token: process.env["TOKEN"] ?? "", WebSocket });
+const gs = new GlobalState({ regions, token: process.env["TOKEN"] ?? "" });
 
 const players = gs.subscribe<Player>({ aggregates: [{ type: "player", id: "*" }] }, {
     change: ({ aggregateId, state, events }) =>

@@ -7,7 +7,7 @@ fuzz_targets = {
   'state': 60000, 'used_names': 90000,
 }
 fuzz_sources = files('fuzz_batch.c', 'fuzz_compare.c', 'fuzz_compress.c', 'fuzz_delta.c', 'fuzz_frames.c', 'fuzz_head.c', 'fuzz_join.c', 'fuzz_json.c', 'fuzz_jwks.c', 'fuzz_jwt.c', 'fuzz_link.c', 'fuzz_lua_values.c', 'fuzz_member.c', 'fuzz_message.c', 'fuzz_message_pack.c', 'fuzz_pointer.c', 'fuzz_sealed.c', 'fuzz_sheet.c', 'fuzz_snapshot.c', 'fuzz_state.c', 'fuzz_used_names.c')
-clang = find_program('clang', required: false)
+clang = find_program('clang-22', required: false)
 fuzzing = clang.found() and get_option('b_sanitize') == 'none' and run_command(
   'sh', '-c', 'echo "int LLVMFuzzerTestOneInput(void); int LLVMFuzzerTestOneInput(void) { return 0; }" | "$1" -fsanitize=fuzzer,address,undefined -x c - -o "$2"',
   'sh', clang, meson.current_build_dir() / 'probe', check: false).returncode() == 0
@@ -16,5 +16,5 @@ if fuzzing
     test('fuzz_' + target, files('run.sh'), args: [target, meson.current_build_dir(), '0', '-runs=@0@'.format(runs)], suite: 'fuzz', timeout: 300)
   endforeach
 elif get_option('b_sanitize') == 'none'
-  test('fuzz', unavailable, args: 'clang with libFuzzer', suite: 'fuzz')
+  test('fuzz', unavailable, args: 'clang-22 with libFuzzer', suite: 'fuzz')
 endif

@@ -12,7 +12,7 @@ seconds=${3:-10}
 shift $(($# < 3 ? $# : 3))
 
 sanitizers=address,undefined
-flags=(-std=c11 -D_XOPEN_SOURCE=700 -g -O1 -fno-omit-frame-pointer -fno-sanitize-recover=all
+flags=(-std=c23 -D_XOPEN_SOURCE=700 -g -O1 -fno-omit-frame-pointer -fno-sanitize-recover=all
     -ffunction-sections "-fsanitize=$sanitizers" -Wall -Wextra -I "$root" -I "$root/include")
 
 # The pure libraries, compiled once for all targets that run at the same time, and again when a source has changed.
@@ -35,7 +35,7 @@ build_library() {
     find "${sources[@]}" -name '*.c' ! -name 'transport_*' -print0 |
         xargs -0 -P "$(nproc)" -I '{}' sh -c 'source=$1; objects=$2; shift 2
             name=$(printf %s "$source" | tr / _) # two folders may have files of one name
-            clang "$@" -fsanitize=fuzzer-no-link -c "$source" -o "$objects/$name.o"' \
+            clang-22 "$@" -fsanitize=fuzzer-no-link -c "$source" -o "$objects/$name.o"' \
             sh '{}' "$objects" "${flags[@]}"
     ar rcs "$out/library.a" "$objects"/*.o
 }
@@ -53,7 +53,7 @@ elif [[ $target == lua_values ]]; then
     read -ra lua <<<"$(pkg-config --cflags --libs "$package")"
     libraries+=("$root"/node/script/*.c "$root"/tests/support/script_{host,state}.c "$out/library.a" "${lua[@]}")
 fi
-clang "${flags[@]}" -fsanitize=fuzzer "$root/tests/fuzz/fuzz_$target.c" "$out/library.a" "${libraries[@]}" \
+clang-22 "${flags[@]}" -fsanitize=fuzzer "$root/tests/fuzz/fuzz_$target.c" "$out/library.a" "${libraries[@]}" \
     -o "$out/fuzz_$target"
 python3 "$root/tests/fuzz/seeds.py" "$root/tests/data" "$target" "$out/seeds/$target"
 corpus=$out/corpus/$target

@@ -39,7 +39,7 @@ def constants(enumeration: Any) -> Iterator[str]:
 
 def declarations(header: Path) -> Iterator[str]:
     """What a program can use if it includes only this header."""
-    clang = ["clang", "-std=c11", "-xc", f"-I{header.parent.parent}", str(header)]
+    clang = ["clang-22", "-std=c11", "-xc", f"-I{header.parent.parent}", str(header)]
     nodes = json.loads(subprocess.check_output([*clang, "-fsyntax-only", "-Xclang", "-ast-dump=json"]))["inner"]
     for before, node in zip(nodes, nodes[1:]):
         name, kind = node.get("name", ""), node["kind"]

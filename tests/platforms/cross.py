@@ -9,7 +9,7 @@ from platforms.host import ROOT, run
 
 TRIPLET = "aarch64-linux-gnu"
 CROSS_FILE = """[binaries]
-c = ['ccache', '{triplet}-gcc', '--sysroot={root}']
+c = ['ccache', 'clang-22', '--target={triplet}', '--sysroot={root}']
 ar = '{triplet}-ar'
 strip = '{triplet}-strip'
 pkgconfig = 'pkg-config'
@@ -28,7 +28,7 @@ endian = 'little'
 
 def build(folder: Path, cache: Path) -> Path:
     """Builds in `folder`, and returns a script that runs the program under qemu-user."""
-    host.require("arm64", f"{TRIPLET}-gcc", "qemu-aarch64", "ccache")
+    host.require("arm64", "clang-22", f"{TRIPLET}-gcc", "qemu-aarch64", "ccache")
     root = sysroot.create("arm64", cache)
     cross_file, launcher = folder / "cross.ini", folder / "emulated"
     text = CROSS_FILE.format(triplet=TRIPLET, root=root)

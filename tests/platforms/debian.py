@@ -1,6 +1,7 @@
 """A minimal Debian system in a folder, with a user who may use sudo and has a clone of these sources.
 
-Beyond Debian's required packages, the system has only sudo and ccache. enter.sh runs commands in it.
+Beyond Debian's required packages, the system has only sudo, ccache and conda-forge's GCC 16.
+enter.sh runs commands in it.
 """
 import os
 import shutil
@@ -23,7 +24,7 @@ CCACHE = "cache_dir = /var/cache/ccache\nhash_dir = false\nignore_options = -Wer
 
 
 def require(system: str) -> None:
-    host.require(system, "debootstrap", "unshare", "pivot_root", "ip", "git")
+    host.require(system, "debootstrap", "unshare", "pivot_root", "ip", "git", "micromamba")
     if os.geteuid() != 0:
         host.unavailable(system, "creating it needs root")
     tried = subprocess.run(["unshare", "--mount", "--pid", "--ipc", "--net", "--fork", "--mount-proc", "true"],
@@ -69,6 +70,12 @@ def configure(root: Path) -> None:
     run("chroot", root, "useradd", "--create-home", "--uid", USER_ID, "--shell", "/bin/bash", USER)
 
 
+def install_compiler(root: Path) -> None:
+    run("micromamba", "create", "--yes", "--always-copy", "--prefix", root / "opt/gcc", "--override-channels",
+        "--channel", "conda-forge", "gcc_impl_linux-64=16")
+    write(root / "usr/local/bin/cc", '#!/bin/sh\nexec /opt/gcc/bin/x86_64-conda-linux-gnu-gcc --sysroot=/ "$@"\n', 0o755)
+
+
 def copy_sources(root: Path) -> None:
     """The clone has the history of this checkout, and its files including uncommitted changes."""
     clone = root / "home" / USER / "globalstate"
@@ -92,5 +99,6 @@ def create(system: str, release: str, cache: Path) -> Path:
     (cache / "ccache").mkdir(exist_ok=True)
     os.chown(cache / "ccache", USER_ID, USER_ID)
     configure(root)
+    install_compiler(root)
     copy_sources(root)
     return root

@@ -17,7 +17,7 @@ from support.cluster import Cluster
 SYSTEM = "The generator of Python clients"
 HERE = Path(__file__).resolve().parent
 EMITTER = "@typespec/http-client-python"
-PACKAGES = ["python=3.12", "nodejs=22", "azure-core", "black", "docutils", "isodate", "jinja2", "pyyaml", "tomli"]
+PACKAGES = ["python=3.12", "nodejs=26", "azure-core", "black", "docutils", "isodate", "jinja2", "pyyaml", "tomli"]
 
 
 def install_runtimes(prefix: Path) -> None:

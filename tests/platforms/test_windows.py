@@ -24,7 +24,7 @@ PROGRAM = os.path.abspath(sys.argv.pop(1))
 CLIENT, SUITE = ROOT / "clients/c", ROOT / "tests/conformance/clients"
 CASES = os.environ.get("TEST_WINDOWS_CASES", "").split()
 WARNINGS = "-Wall -Wextra -Werror"
-GAME = f"""cmake_minimum_required(VERSION 3.16)
+GAME = f"""cmake_minimum_required(VERSION 4.4)
 project(game C CXX)
 find_package(globalstate-client REQUIRED)
 add_compile_options({WARNINGS} -pedantic)

@@ -54,7 +54,7 @@ class Default(unittest.TestCase):
     def test_it_installs_the_servers_and_no_tool_of_the_full_run(self):
         self.assertLess({"gcc", "postgresql", "redis-server"}, packages("test"))
         self.assertLess(packages("test"), packages("full"))
-        self.assertLess({"chromium", "clang", "npm", "patroni", "valgrind"}, packages("full") - packages("test"))
+        self.assertLess({"chromium", "clang-22", "npm", "patroni", "valgrind"}, packages("full") - packages("test"))
 
 
 class Plans(unittest.TestCase):

@@ -41,7 +41,7 @@ ROOT = os.path.normpath(os.path.join(HERE, "..", ".."))
 PYTHON_COLUMNS = 120
 # The analyzer looks at a third of the paths that it would take by itself: a file costs one second, not four.
 ANALYZER = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=75000"]
-PROGRAMS = ("clang-tidy", "shellcheck", "flake8", "mypy", "luacheck", "npm")
+PROGRAMS = ("clang-tidy-22", "shellcheck", "flake8", "mypy", "luacheck", "npm")
 CHANGED_ANALYZED_MAX = 40  # This bounds the time of a run after a large change. The product's sources come first.
 FILES_PER_PROCESS = 40  # Without the analyzer, starting clang-tidy takes as long as checking a file.
 INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)', re.MULTILINE)
@@ -143,7 +143,7 @@ class Flags:
                 yield word
 
     def of(self, path: str) -> List[str]:
-        return self.known.get(path) or ["-std=c11", "-D_XOPEN_SOURCE=700", "-D_GNU_SOURCE", *self.folders]
+        return self.known.get(path) or ["-std=c23", "-D_XOPEN_SOURCE=700", "-D_GNU_SOURCE", *self.folders]
 
 
 @functools.cache
@@ -164,7 +164,7 @@ def cache_key(path: str, flags: Sequence[str]) -> str:
 
 
 def c_jobs(files: Sequence[str], spared: Set[str], build: str, scratch: str) -> Iterable[Job]:
-    """The analyzer gets a process for each file, because version 14 carries state from one file to the next."""
+    """The analyzer gets a process for each file, so that it carries no state from one file to the next."""
     if not files:
         return
     known = Flags(build)
@@ -172,7 +172,7 @@ def c_jobs(files: Sequence[str], spared: Set[str], build: str, scratch: str) -> 
     with open(os.path.join(scratch, "compile_commands.json"), "w", encoding="utf-8") as file:
         json.dump([{"directory": ROOT, "file": path, "arguments": ["clang", "-x", "c", *flags[path], path]}
                    for path in files], file)
-    command = ["clang-tidy", "--quiet", "--config-file=.clang-tidy", "--warnings-as-errors=*", "-p", scratch]
+    command = ["clang-tidy-22", "--quiet", "--config-file=.clang-tidy", "--warnings-as-errors=*", "-p", scratch]
     batched: Dict[str, str] = {}
     for path in files:
         stamp = os.path.join(build, "lint", cache_key(os.path.join(ROOT, path), flags[path]))

@@ -17,7 +17,7 @@ static const char plain[] = "\xa5Guild";
 static const char data[] = "\x81\xa4"
                            "data\xa7"
                            "address";
-static const uint8_t request[16] = "the request hash";
+[[gnu::nonstring]] static const uint8_t request[16] = "the request hash";
 
 struct sample {
     struct region region;

@@ -233,7 +233,7 @@ function queryOf(query: NonNullable<RequestOptions["query"]>, separator: string)
     return pairs.length === 0 ? "" : separator + pairs.join("&");
 }
 
-/** Node 18 has no global `crypto`. */
+/** React Native has no global `crypto`. */
 function randomWords(): number[] {
     const words = new Uint32Array(4);
     return [...globalThis.crypto?.getRandomValues(words) ?? words.map(() => Math.random() * 2 ** 32)];

@@ -21,7 +21,7 @@ const REPLACED = 4002;
 const PROBE = '{"request":{"id":0,"method":"POST","path":"/state/read","body":{"aggregates":[]}}}';
 
 /* eslint-disable @typescript-eslint/no-explicit-any -- each implementation has its own event types */
-/** The WebSocket class of a browser, of Node 22 or later, or of the package `ws`. */
+/** The WebSocket class of a browser, of Node.js, or of the package `ws`. */
 export type WebSocketType = new (url: string) => {
     onopen: ((event: any) => void) | null;
     onmessage: ((event: any) => void) | null;

@@ -37,7 +37,7 @@ export interface Options {
     token?: string | (() => string | Promise<string>);
     /** Milliseconds after which a call without a final response fails (default 30,000). */
     timeout?: number;
-    /** For Node 18 and 20, which have no WebSocket: the class from the package `ws`. */
+    /** Replaces the platform's class, for example with that of the package `ws`. */
     WebSocket?: WebSocketType;
     fetch?: typeof globalThis.fetch;
     /** With "websocket", requests use the WebSocket where possible. That is the default unless `fetch` is given. */

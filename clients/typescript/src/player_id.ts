@@ -1,5 +1,5 @@
 // The player id. SHA-256 (FIPS 180-4) is implemented here, because `crypto.subtle` is asynchronous, and is missing in
-// React Native, in Node 18 and on pages without HTTPS.
+// React Native and on pages without HTTPS.
 
 type Hash = [number, number, number, number, number, number, number, number];
 

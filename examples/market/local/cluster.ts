@@ -8,7 +8,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { GlobalState, NoAnswer, Problem } from "globalstate";
-import { WebSocket } from "ws";
 import { Network } from "./network.js";
 
 const PLACES = { "eu-west": "53.3,-6.3 Dublin", "us-east": "39.0,-77.5 Virginia", "ap-south": "19.1,72.9 Mumbai" };
@@ -147,7 +146,7 @@ export class Cluster {
     }
 
     #client({ url }: Region, token: string): GlobalState {
-        const gs = new GlobalState({ regions: [{ url }], token, WebSocket });
+        const gs = new GlobalState({ regions: [{ url }], token });
         this.#clients.push(gs);
         return gs;
     }

@@ -1,6 +1,5 @@
 // One player's connection to the game.
 import { GlobalState } from "globalstate";
-import { WebSocket } from "ws";
 import { type HeroState, type MailboxState, TypedClient } from "../generated/schema.js";
 
 export interface Login {
@@ -13,7 +12,7 @@ export class Session extends TypedClient {
     #heroId: string | undefined;
 
     constructor(readonly login: Login, urls: string[], timeout = 30_000) {
-        super(new GlobalState({ regions: urls, token: login.token, timeout, WebSocket }));
+        super(new GlobalState({ regions: urls, token: login.token, timeout }));
     }
 
     /** Returns the id of the player's hero and mailbox. */

@@ -148,7 +148,7 @@ __attribute__((visibility("default"))) int getaddrinfo(const char *name, const c
     return 0;
 }
 
-static uint32_t unreachable(const struct world *w) {
+static uint32_t is_unreachable(const struct world *w) {
     return gs_transport_count_unreachable(w->nodes[BOB].transport);
 }
 
@@ -161,11 +161,11 @@ static void a_name_is_unreachable_only_at_all_of_its_addresses(void **state) {
     start_listening(&w, ALICE, alice);
     snprintf(name, sizeof name, "three.test:%s", strrchr(alice, ':') + 1);
     node_start_dialing(&w, BOB, name);
-    wait_for(&w, linked(&w, ALICE, BOB) || unreachable(&w) > 0);
+    wait_for(&w, linked(&w, ALICE, BOB) || is_unreachable(&w) > 0);
     assert_true(linked(&w, ALICE, BOB));
     assert_int_equal(node_stats(&w, BOB).dialed, 3);
     node_close(&w, ALICE);
-    wait_for(&w, unreachable(&w) == 1);
+    wait_for(&w, is_unreachable(&w) == 1);
     world_close(&w);
 }
 
@@ -182,14 +182,14 @@ static void the_closed_addresses_of_one_key_count_once(void **state) {
     snprintf(other, sizeof other, "localhost:%s", strrchr(alice, ':') + 1);
     node_close(&w, ALICE);
     assert_int_equal(gs_transport_learn(w.nodes[BOB].transport, &w.fixture.keys[ALICE].public_key, addresses, 2), 0);
-    wait_for(&w, unreachable(&w) > 0);
-    assert_int_equal(unreachable(&w), 1);
+    wait_for(&w, is_unreachable(&w) > 0);
+    assert_int_equal(is_unreachable(&w), 1);
 
     int client = client_open(&w, BOB, NULL); /* this may be the key's own dial */
     wait_for(&w, node_stats(&w, BOB).accepted == 1);
-    assert_int_equal(unreachable(&w), 0);
+    assert_int_equal(is_unreachable(&w), 0);
     assert_int_equal(close(client), 0);
-    wait_for(&w, unreachable(&w) == 1);
+    wait_for(&w, is_unreachable(&w) == 1);
     world_close(&w);
 }
 
