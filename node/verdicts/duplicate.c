@@ -1,5 +1,6 @@
 #include "node/verdicts/duplicate.h"
 
+#include "node/base/assertion.h"
 #include "node/history/locate.h"
 #include "node/history/past_schema.h"
 #include "node/model/event_types.h"
@@ -166,6 +167,7 @@ struct gs_command *gs_cancellations_next(struct gs_cancellations *progress, cons
     while (command == NULL && progress->next < facts->duplicate_count) {
         const int error = prepare(&cursor, &facts->duplicates[progress->next], &progress->refusal, &command);
         if (error == 0) {
+            GS_ASSERT(command != NULL);
             ((struct gs_write *)command->request.write.writes)->idempotency = facts->duplicates[progress->next].key;
         } else {
             gs_command_free(command);

@@ -132,7 +132,8 @@ def lose_writes(regions: Regions, rng: random.Random, histories: list[History]) 
     succeed(regions, "ap", "PUT", "/schema/purse", {"writes": "home"})
     succeed(regions, "ap", "PUT", "/actions/pay", {"source": PAY})
     for history in histories:
-        ops = [op("append", "/letters", value=0)] if history.is_mailbox else [increment("/gold", 100), assign("/name", 0)]
+        ops = ([op("append", "/letters", value=0)] if history.is_mailbox
+               else [increment("/gold", 100), assign("/name", 0)])
         succeed(regions, "ap", "PATCH", history.path, {"ops": ops})
         succeed(regions, "ap", "PATCH", "/state/price/" + history.name, {"ops": [assign("/gold", 10)]})
     regions.separate((("eu", "us"), ("ap",)), False)

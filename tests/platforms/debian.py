@@ -73,7 +73,8 @@ def configure(root: Path) -> None:
 def install_compiler(root: Path) -> None:
     run("micromamba", "create", "--yes", "--always-copy", "--prefix", root / "opt/gcc", "--override-channels",
         "--channel", "conda-forge", "gcc_impl_linux-64=16")
-    write(root / "usr/local/bin/cc", '#!/bin/sh\nexec /opt/gcc/bin/x86_64-conda-linux-gnu-gcc --sysroot=/ "$@"\n', 0o755)
+    write(root / "usr/local/bin/cc",
+          '#!/bin/sh\nexec /opt/gcc/bin/x86_64-conda-linux-gnu-gcc --sysroot=/ "$@"\n', 0o755)
 
 
 def copy_sources(root: Path) -> None:

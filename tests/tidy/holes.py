@@ -15,7 +15,7 @@ HOT = {
 names = [name for some in HOT.values() for name in some]
 source = "".join(f'#include "{header}"\n' for header in HOT)
 source += "".join(f"char size_of_{name}[sizeof(struct {name})];\n" for name in names)
-said = subprocess.run(["clang-22", "-std=c23", "-fsyntax-only", "-Wpadded", "-I.", "-Iinclude", "-xc", "-"], input=source,
-                      cwd=sys.argv[1], capture_output=True, text=True, check=True).stderr
+said = subprocess.run(["clang-22", "-std=c23", "-fsyntax-only", "-Wpadded", "-I.", "-Iinclude", "-xc", "-"],
+                      input=source, cwd=sys.argv[1], capture_output=True, text=True, check=True).stderr
 holes = re.findall(rf".*padding struct 'struct (?:{'|'.join(names)})' with \d+ byte.*", said)
 sys.exit("\n".join(holes) or None)
