@@ -45,7 +45,7 @@ bool gs_bulk_has_code(const struct gs_bulk_job *job, const char *code) {
     return gs_slice_is(gs_map_text(gs_contents_of(&job->response), "code"), code);
 }
 
-/* A timer outruns a rollback until somebody deletes it. */
+/* A timer outruns a rollback until the operator deletes it. */
 static bool is_outrun(const struct gs_bulk_job *job) {
     return gs_bulk_has_code(job, "version_conflict") &&
            gs_slice_is(gs_map_text(gs_contents_of(&job->response), "field"), "/follow");

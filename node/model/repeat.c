@@ -30,8 +30,7 @@ bool gs_repeat_is_predecessor(const struct gs_repeat *repeat, const gs_origin *o
 }
 
 bool gs_change_removes(const struct gs_change *change) {
-    return change->kind == GS_OP_UNSET || change->kind == GS_OP_REMOVE || change->kind == GS_OP_REMOVE_RW ||
-           change->kind == GS_OP_REMOVE_MEMBER || change->kind == GS_OP_DISABLE || change->kind == GS_OP_DISABLE_DW;
+    return gs_op_has(change->kind, GS_OPS_REMOVES);
 }
 
 static bool covers(const struct gs_change *a, const struct gs_change *b) {

@@ -78,7 +78,8 @@ class Plans(unittest.TestCase):
         self.assertEqual([name for name in packages("full") if re.search("wine|mingw|aarch64", name)], [])
 
     def test_no_package_name_has_the_compiler_version_of_one_debian_release(self):
-        self.assertEqual([name for name in packages("full") if re.search(r"-\d\d(-|$)", name)], [])
+        """Both releases have Clang 22."""
+        self.assertEqual([name for name in packages("full") if re.search(r"-(?!22)\d\d(-|$)", name)], [])
 
     def test_the_rest_completes_the_default_run_and_repeats_nothing(self):
         self.assertEqual(commands("default") | commands("rest"), commands("full"))

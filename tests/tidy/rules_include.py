@@ -48,8 +48,8 @@ PUBLIC = "include/globalstate/"
 IMPURE_BASE = ("node/base/clock.h", "node/base/durations.h", "node/base/system/")
 PURE_BASE = tuple(f"node/base/{name}.h"
                   for name in ("action_type", "assertion", "evict", "id_subjects", "items", "local_memory",
-                               "order", "player_id", "recycler", "rng", "shard", "stray", "table", "time_slice",
-                               "work"))
+                               "order", "player_id", "recycler", "rng", "secret_types", "shard", "stray", "table",
+                               "time_slice", "work"))
 LAYERS = {
     "include": Layer("include", PURE_LIBC | {"sodium.h"}, (PUBLIC,)),
     "crdt": Layer("crdt", PURE_LIBC | {"sodium.h", "msgpack.h"}, (PUBLIC, "crdt/")),
@@ -76,7 +76,7 @@ LAYERS = {
         PURE_LIBC,
         (PUBLIC, "gossip/", "node/core/", "node/script/script.h", "node/verdicts/", "node/store/history.h",
          "node/history/past.h", "node/history/event_cursor.h", "node/history/locate.h", "node/history/rollback/",
-         "node/model/", *PURE_BASE),
+         "node/history/past_schema.h", "node/model/", *PURE_BASE),
     ),
     "node/store": Layer(
         "node/store",

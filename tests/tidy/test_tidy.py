@@ -405,8 +405,9 @@ class House(Sample):
 class Arrows(Sample):
     def archive(self, body):
         base = os.path.join(self.root, "sample")
-        self.write({"sample.c": f"void *malloc();void f(void) {{ malloc(1); {body} }}\n"})
-        subprocess.run(["cc", "-w", "-fno-builtin", "-c", base + ".c", "-o", base + ".o"], check=True)
+        self.write({"sample.c": f"void *malloc(unsigned long);void f(void) {{ malloc(1); {body} }}\n"})
+        subprocess.run(["cc", "-w", "-fpermissive", "-fno-builtin", "-c", base + ".c", "-o", base + ".o"],
+                       check=True)
         subprocess.run(["ar", "rcsT", base + ".a", base + ".o"], check=True)
         return run(os.path.join(HERE, "arrows.py"), base + ".a")
 

@@ -5,32 +5,9 @@
 #include "node/core/waits/waits.h"
 #include "node/core/write/prepare.h"
 #include "node/model/deletion.h"
-#include "node/model/op_properties.h"
+#include "node/model/render/event_changes.h"
 
-#include <globalstate/json.h>
 #include <globalstate/once.h>
-#include <globalstate/timers.h>
-
-/* Appends the delta's next change from `*next` on as text, which is the same whenever the effect is, and a NUL. New
- * entries get new ids, and timers have no JSON. */
-static void write_effect(const struct gs_delta *delta, uint32_t *next, struct gs_buffer *out) {
-    while (*next < delta->count && gs_change_is_incidental(&delta->changes[*next])) {
-        ++*next;
-    }
-    const struct gs_change *change = *next < delta->count ? &delta->changes[(*next)++] : NULL;
-    if (change == NULL) {
-        gs_buffer_text(out, "nothing");
-    } else if (gs_op_size_of(change->kind) == GS_OP_SIZE_ENTRIES || gs_path_is_timer(&change->path)) {
-        gs_op_write_json(&(struct gs_op){.kind = change->value.length > 0 ? GS_OP_SET : GS_OP_UNSET,
-                                         .path = change->path,
-                                         .value = change->value},
-                         out);
-    } else {
-        gs_delta_write_json(
-            &(struct gs_delta){.origin = delta->origin, .seq = delta->seq, .count = 1, .changes = change}, out);
-    }
-    gs_buffer_byte(out, '\0');
-}
 
 /* Either change may be NULL. */
 static void compare_effects(struct gs_repeat *repeat, const struct gs_event_change *lost,
@@ -40,8 +17,8 @@ static void compare_effects(struct gs_repeat *repeat, const struct gs_event_chan
     for (uint32_t i = 0, j = 0; repeat->conflict[0] == '\0' && (i < old_delta->count || j < new_delta->count);) {
         struct gs_buffer was = {0};
         struct gs_buffer is = {0};
-        write_effect(old_delta, &i, &was);
-        write_effect(new_delta, &j, &is);
+        gs_render_next_effect(old_delta, &i, &was);
+        gs_render_next_effect(new_delta, &j, &is);
         if (strcmp((const char *)was.bytes, (const char *)is.bytes) != 0) {
             struct gs_problem both; /* it ends a long text at a whole character */
             gs_problem_set(&both, GS_EPRECONDITION, NULL, ": it wrote %s, and would write %s", (const char *)was.bytes,

@@ -13,6 +13,7 @@
 #include "node/core/state/foreign.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
+#include "node/core/write/new_id.h"
 #include "node/model/erasure.h"
 
 struct claims {
@@ -114,7 +115,8 @@ int gs_events_admit(struct gs_core *core, const struct gs_origin_state *origin, 
 /* `first` is the entry of an earlier event with the same key, or NULL. */
 static int note_key(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event,
                     const struct gs_idempotency_entry *first, const uint64_t *versions) {
-    const int error = first != NULL ? gs_ledger_duplicate(core, &head->origin, event, first) : 0;
+    const bool is_same = first != NULL && gs_new_id_same_request(event, first->request);
+    const int error = first != NULL ? gs_ledger_duplicate(core, &head->origin, event, first, is_same) : 0;
     if (error != 0 || (first != NULL && !gs_duplicates_notice(core, &head->origin, event, first))) {
         return error;
     }

@@ -13,7 +13,6 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/foreign.h"
 #include "node/core/state/private.h"
-#include "node/core/write/new_id.h"
 
 #include <globalstate/json.h>
 
@@ -288,8 +287,7 @@ static struct gs_conflict_value as_value(const gs_origin *origin, uint64_t seq, 
 }
 
 int gs_ledger_duplicate(struct gs_core *core, const gs_origin *origin, const struct gs_event *event,
-                        const struct gs_idempotency_entry *first) {
-    bool same = gs_new_id_same_request(event, first->request);
+                        const struct gs_idempotency_entry *first, bool same) {
     bool later = event->clock > first->clock ||
                  (event->clock == first->clock && memcmp(origin->bytes, first->origin.bytes, GS_ORIGIN_SIZE) > 0);
     struct gs_buffer ids[2] = {{0}, {0}};

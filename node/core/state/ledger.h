@@ -57,9 +57,9 @@ struct gs_ledger;
  * origin had written, so one origin may have written both sides. 0 or GS_ENOMEM. */
 int gs_ledger_meet(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta, bool alone);
 /* An event was just applied whose request is known already, from another region: the two crossed (G9).
- * Records it for each aggregate that the event has changed. 0 or GS_ENOMEM. */
+ * `same` is false if only the keys are. Records it for each aggregate that the event has changed. 0 or GS_ENOMEM. */
 int gs_ledger_duplicate(struct gs_core *core, const gs_origin *origin, const struct gs_event *event,
-                        const struct gs_idempotency_entry *first);
+                        const struct gs_idempotency_entry *first, bool same);
 /* Removes the paths and values from the entries of erased aggregates. The entries stay, because the journal numbers
  * them consecutively, and readers skip them. */
 void gs_ledger_erase(struct gs_core *core);

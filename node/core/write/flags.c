@@ -2,16 +2,10 @@
 
 #include "node/core/peers/forms.h"
 #include "node/model/commands/repeat.h"
-
-static bool removes(enum gs_op_kind kind) {
-    return kind == GS_OP_UNSET || kind == GS_OP_REMOVE || kind == GS_OP_REMOVE_MEMBER;
-}
+#include "node/model/op_properties.h"
 
 static bool reads_state(const struct gs_op *op) {
-    const bool has_index = op->kind == GS_OP_INSERT || op->kind == GS_OP_DELETE || op->kind == GS_OP_UPDATE;
-    return op->kind == GS_OP_REQUIRE || op->kind == GS_OP_CREATE || op->kind == GS_OP_MAKE_MAP ||
-           op->kind == GS_OP_SCORE_MAX || op->kind == GS_OP_SCORE_MIN || op->has_season ||
-           (has_index && op->ids == NULL);
+    return gs_op_has(op->kind, GS_OPS_READS_STATE | (op->ids == NULL ? GS_OPS_TAKES_INDEX : 0)) || op->has_season;
 }
 
 /* Only a register stores a `set` as it was sent, and the other types store a difference. `*next` skips the changes of
@@ -35,10 +29,10 @@ static bool depends(const struct gs_write_change *change, const struct gs_delta 
     for (uint32_t i = 0; !does && i < change->op_count; i++) {
         const struct gs_op *op = &change->ops[i];
         does = reads_state(op) || (op->kind == GS_OP_SET && !sets_register(op, delta, &next));
-        trimmed -= removes(op->kind);
+        trimmed -= gs_op_has(op->kind, GS_OPS_REMOVES);
     }
     for (uint32_t i = 0; i < delta->count; i++) {
-        trimmed += removes(delta->changes[i].kind);
+        trimmed += gs_change_removes(&delta->changes[i]);
     }
     return does || trimmed > 0;
 }

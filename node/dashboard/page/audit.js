@@ -51,7 +51,7 @@ export async function audit(root, signal, [path = "", subject = ""]) {
     [entries, next] = [more ? [...entries, ...page.entries] : page.entries, page.next];
     draw();
   }
-  /** @param {keyof wanted} name @param {(value: string) => string} [convert] */
+  /** @param {keyof typeof wanted} name @param {(value: string) => string} [convert] */
   const typed = (name, convert = (value) => value.trim()) => (/** @type {Event} */ event) => { wanted[name] = convert(/** @type {HTMLInputElement} */ (event.target).value); load(false).catch(() => {}); };
   function draw() {
     const player = nameIn(wanted.subject);

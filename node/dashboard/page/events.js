@@ -72,7 +72,7 @@ async function search(root, signal) {
     if (!error) page = { events: more ? [...page.events, ...found.events] : found.events, next: found.next };
     draw();
   }
-  /** @param {keyof wanted} name @param {(value: string) => string} [convert] */
+  /** @param {keyof typeof wanted} name @param {(value: string) => string} [convert] */
   const typed = (name, convert = (value) => value.trim()) => (/** @type {Event} */ event) => {
     wanted[name] = convert(/** @type {HTMLInputElement} */ (event.target).value);
     load(false).catch(() => {});

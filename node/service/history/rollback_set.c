@@ -239,7 +239,7 @@ static bool may_gain(const struct gs_op *op) {
     return !is_increment || gs_read_int(&reader) >= 0;
 }
 
-/* Returns the name of a rule that judges a step rather than a state, and that the plan would bypass; or NULL. */
+/* Returns the name of a rule that validates a step rather than a state, and that the plan would bypass; or NULL. */
 static const char *find_step_rule(const struct gs_rules *rules, const struct gs_rollback_plan *plan) {
     const char *name = plan->op_count > 0 && rules->check.length > 0 ? "check" : NULL;
     for (uint32_t i = 0; i < rules->schema.count; i++) {

@@ -223,7 +223,7 @@ class Conflicts(unittest.TestCase):
             self.assertEqual(self.ledger(region, "player/calm")["conflicts"], [])
 
     def test_requests_that_crossed(self):
-        """One request, sent to two regions that cannot hear each other: every region lists both events, and the later counts."""
+        """One request, sent to two regions in a partition: every region lists both events, and the later counts."""
         body = {"eventType": "trade.settled", "changes": [
             {"aggregateType": "player", "aggregateId": f"crossed-{i}",
              "ops": [{"op": "increment", "path": "/gold", "by": 5}]} for i in range(2)]}

@@ -125,7 +125,7 @@ class Renames(unittest.TestCase):
         self.cluster.network.isolate(US)
         self.addCleanup(self.cluster.network.heal)
         self.patch(op("increment", "/coins", by=500))
-        self.schema(counter("gems", "coins"), US, settle=False)
+        self.schema(counter("gems", "coins"), US, "?force=true", settle=False)
         self.cluster.network.heal()
         self.cluster.wait_linked()
         self.assert_everywhere({"gold": 500, "coins": 500, "gems": 500})

@@ -106,8 +106,8 @@ class OneRegion(unittest.TestCase):
 
 
 class TwoRegions(unittest.TestCase):
-    def test_a_merged_map_is_compensated_but_an_accepted_value_is_not(self):
-        """A region that lacks the schema accepts the array, as release 0.3 does with the schema."""
+    def test_a_merged_map_and_a_long_value_are_compensated(self):
+        """The array is accepted because its region lacks the schema."""
         fields = {"/name": {"type": "register", "maxLength": 3}, "/notes": {"type": "map", "maxBytes": 50}}
         network = Network()
         with Cluster(PROGRAM, regions=["eu-west", "us-east"], network=network) as cluster:
@@ -120,9 +120,10 @@ class TwoRegions(unittest.TestCase):
             us.write("room/a", assign("/name", [LONG]))
             us.write("room/b", assign("/notes/us", LONG))
             network.heal()
-            wait_for("the compensation", lambda: b"maxBytes" in succeed(us.call("GET", "/violations")).body)
+            for rule in (b"maxBytes", b"maxLength"):
+                wait_for("the compensation", lambda: rule in succeed(us.call("GET", "/violations")).body)
             self.assertEqual(len(us.state("room/b")["notes"]), 1)
-            self.assertEqual(us.state("room/a"), {"name": [LONG], "notes": {"eu": LONG}})
+            self.assertEqual(us.state("room/a"), {"notes": {"eu": LONG}})
 
 
 if __name__ == "__main__":
