@@ -11,6 +11,7 @@ import type { PastState } from "./generated/schemas.js";
 import { Layout, type Shard, SHARDS_MAX } from "./layout.js";
 import { Live } from "./live.js";
 import type { Reply } from "./outcome.js";
+import { platformFetch } from "./platform_fetch.js";
 import { Problem } from "./problem.js";
 import { type RegionAddress, Regions } from "./regions.js";
 import { Keys, Retries } from "./retries.js";
@@ -321,7 +322,7 @@ function shardsOf(options: Options): Shards {
         const regions = new Regions(options.regions);
         const streams = owner.retired[0]?.transport.streamsRequests ?? requests === "websocket"; // false after close()
         const transport = new Transport(regions, typeof token === "function" ? token : () => token ?? undefined,
-            options.fetch ?? ((...request) => globalThis.fetch(...request)), WebSocket, streams, place, owner);
+            options.fetch ?? platformFetch, WebSocket, streams, place, owner);
         const retries = new Retries(regions, transport, options.timeout ?? 30_000, isAuto ? keys : new Keys(), owner);
         const live = new Live(regions, transport, (subscribe) => new Shards(owner, shard).forQuery(subscribe).live);
         const shard: Shard = { ...place, regions, transport, retries, live, volatile: new Set() };

@@ -52,7 +52,7 @@ async function gone(): Promise<{ url: string }> {
 }
 
 const client = (regions: { url: string }[], more: Partial<Options> = {}): GlobalState =>
-    new GlobalState({ regions: regions.map(({ url }) => url), token: "t", ...more });
+    new GlobalState({ regions: regions.map(({ url }) => url), token: "t", requests: "http", ...more });
 const increment: Op[] = [{ op: "increment", path: "/gold", by: 1 }];
 
 test("a write whose answer was lost is repeated where it went, under its key", async (t) => {
