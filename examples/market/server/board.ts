@@ -4,13 +4,15 @@ import { type Person, PRIZE_GOLD } from "./model.js";
 
 /** Records each sale of this region on the leaderboard, until `signal` aborts. */
 export function recordSales(gs: GlobalState, signal: AbortSignal): Promise<void> {
+    // The score is stored in the sale's region and cannot outlast it, so the worker may continue during a partition.
+    const settings = { eventTypes: ["auction.sold"], regions: "own" as const, from: "start", storedIn: 1 };
     return gs.work("best-sales", async (event) => {
         const { seller, price } = event.data as { seller: Person; price: number };
         await gs.patchState("market", "main", [
             op.score("/bestSales", seller.id, { max: price }),
             op.set(`/names/${seller.id}`, seller.name),
         ], { prefer: "return=minimal" });
-    }, { settings: { eventTypes: ["auction.sold"], regions: "own", from: "start" }, signal, error: console.error });
+    }, { settings, signal, error: console.error });
 }
 
 export async function startWeek(gs: GlobalState, week: number): Promise<void> {
