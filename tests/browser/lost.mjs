@@ -19,12 +19,13 @@ export async function lost() {
   await page.getByLabel("ID", { exact: true }).fill("");
 
   await page.getByRole("button", { name: "Repeat all …" }).click();
-  for (const text of ["Repeat 2 of 4 lost writes?", "storedIn", "To repeat (2)", "you confirm each (1)", "Rejected (1)", MARKUP]) await see(dialog, text);
+  for (const text of ["Repeat 2 to 4 of 4 lost writes?", "storedIn", "To repeat (2)", "Decided after an earlier write (2)"]) await see(dialog, text);
   await page.screenshot({ path: `${shots}/lost-preview.png` });
   await look(page, "lost");
   assert.deepEqual(await stateOf("ada"), { gold: 10, title: "Duke" });
   await confirm(page, "Repeat");
   await see(page, "Result: 1 unconfirmed, 1 rejected and 2 repeated.");
+  await see(page, MARKUP);
   await eventually(() => cards.count(), 2);
   assert.deepEqual([await stateOf("ada"), await stateOf("bob")], [{ gold: 15, title: "Duke" }, { gold: 107 }]);
   await page.screenshot({ path: `${shots}/lost-result.png` });

@@ -52,7 +52,7 @@ def restore(regions, *options):
         node.launch().wait_serving()
 
     def check_more():
-        assert "hero" in str(node.insist("GET", "/audit?limit=1000")), "the audit log is missing"
+        assert "hero" in str(node.insist("GET", "/audit?target=/schema/hero")), "the audit log is missing"
     check_law(regions, check_more)
 
 

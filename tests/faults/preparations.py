@@ -117,7 +117,7 @@ def with_standby(regions):
 def back_up(regions, node):
     """The backup has two batches after the time `facts["at"]`."""
     play(regions, node)
-    node.insist("PUT", "/schema/hero", {"personal": True})  # The kill in `play` can lose all earlier audit entries.
+    node.insist("PUT", "/schema/hero", {"personal": True})  # A restore must have its audit entry.
     time.sleep(0.05)
     regions.facts["at"] = datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds")[:-6] + "Z"
     regions.facts["keys_at"] = list(regions.ledger.batches)

@@ -67,7 +67,8 @@ export function lostWritesOf(signal, again) {
     const { items, warning } = await settle(verb, { ...query, dryRun: "true" }, { signal }).finally(() => { isBusy = false; again(); });
     const confirms = "eventId" in query && items[0]?.outcome === "unconfirmed", name = verb === "repeat" ? "Repeat" : "Dismiss";
     const chosen = confirms ? 1 : items.filter((item) => ["repeated", "dismissed"].includes(item.outcome)).length;
-    await ask({ title: `${name} ${chosen < items.length ? `${number(chosen)} of ` : ""}${count(items.length, "lost write")}?`, button: confirms ? "Confirm and repeat" : name, danger: confirms || verb === "dismiss",
+    const most = chosen + items.filter((item) => item.outcome === "dependent").length;
+    await ask({ title: `${name} ${chosen < items.length ? `${number(chosen)}${most > chosen ? ` to ${number(most)}` : ""} of ` : ""}${count(items.length, "lost write")}?`, button: confirms ? "Confirm and repeat" : name, danger: confirms || verb === "dismiss",
       text: [h("p", { class: "warn" }, warning ?? "These writes stay lost, and no region lists them any longer."),
         groups(items).map((group) => h("div", null, h("h3", null, `${group.title} (${number(group.items.length)})`), some(group.items, line)))],
       act: async ({ options }) => { outcomes = (await settle(verb, confirms ? { ...query, confirm: "true" } : query, options)).items; } });

@@ -216,7 +216,7 @@ class Repair(unittest.TestCase):
         self.eu.extra["GS_RETENTION"] = self.us.extra["GS_RETENTION"] = "*=30d"
         self.us.stop()
         self.restart()
-        self.assertEqual(self.eu.call("PUT", "/subscriptions/all", {"types": ["player"]}).status, 201)
+        self.assertEqual(self.eu.call("PUT", "/subscriptions/all", {"types": ["player"], "storedIn": 1}).status, 201)
         gain(self.eu, "bob", 3)  # only the damaged store has this write
         self.eu.stop()
         self.us.start()
