@@ -1,5 +1,4 @@
 """The `schema` step, which sets or deletes a type's schema."""
-import known
 from outcomes import Skip, expect
 from schemas import Schema
 from session import Session, Step, expect_refusal, expect_status
@@ -13,8 +12,7 @@ def next_schema(session: Session, step: Step) -> Schema:
     renames_again = any(field.get("was", "")[1:] in old.aliases for field in Schema(document).fields.values())
     new = Schema(document, old if existing or renames_again else None)
     if not world.is_linked:
-        name = "volatile_schema_hides_concurrent_aggregate" if new.ttl else "concurrent_rename_splits_field"
-        raise Skip(known.reason(name, "a schema change while the regions are separated"))
+        raise Skip("a schema change while the regions are separated, which test_schema_everywhere.py covers")
     if document is None and not old.document:
         raise Skip("there is no schema to delete")
     if has_history and not existing and (old.aliases or new.ttl != old.ttl):

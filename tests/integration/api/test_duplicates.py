@@ -95,7 +95,7 @@ class Duplicates(unittest.TestCase):
         for name in ("a/spent", "purse/spent", "a/debt"):
             for node in (eu, us):
                 node.write(name, add(-80))
-        for node, headers, status in ((eu, {}, 200), (us, {"Prefer": "retry"}, 409)):
+        for node, headers, status in ((eu, {}, 200), (us, {"Prefer": "retry"}, 422)):
             time.sleep(0.003)
             node.write("a/rejected", op("require", "/gems", min=5), op("add", "/items", value="hat"), status=status,
                        headers={"Idempotency-Key": "rejected", **headers})

@@ -124,11 +124,12 @@ class Publication(unittest.TestCase):
         self.node.extra["GS_SQL_STATES"] = "diary"
         cluster.start()
         self.write_secrets()
-        wait_for("the subscriber stops", lambda: 'missing replicated column: "checksum"' in self.server.log(), 60)
+        wait_for("the subscriber stops", lambda: 'audit_coverage" does not exist' in self.server.log(), 60)
         wait_for("a current state", lambda: self.sql("SELECT 1 FROM current_states"), 60)
         self.write_secrets()
-        statements, = re.findall(r"^```sql\n(.*?)^```", (ROOT / "CHANGELOG.md").read_text("utf-8"), re.M | re.S)
-        self.server.query(statements, "copy")
+        changelog = (ROOT / "CHANGELOG.md").read_text("utf-8")
+        statements, = re.findall(r"^```sql\n(.*?)^```", changelog, re.M | re.S)
+        self.server.query(statements + re.findall(r"`(CREATE TABLE [^`]*)`", changelog)[0], "copy")
         wait_for(self.server.log, lambda: len(self.rows_with_secret("copy")) == 2, 90, every=0.3)
 
     def test_a_dump_replaces_the_tables_of_its_database(self) -> None:

@@ -167,8 +167,9 @@ class Together(Homes):
         """Homes begin only while all regions can confirm them, and the first write waits for that."""
         self.cluster[AP].kill()
         shield = "/state/shield/a"
-        wait_for("the region is lost", lambda: any(
-            peer["reach"] == "none" for peer in self.cluster[EU].status()["peers"]))
+        for region in US, EU:  # Until us-east has noticed the loss, it offers to relay.
+            wait_for("the region is lost", lambda: any(
+                peer["reach"] == "none" for peer in self.cluster[region].status()["peers"]))
         for path in ("/schema/shield", "/schema/shield?dryRun=true"):
             early = self.cluster[EU].call("PUT", path, {"writes": "home"})
             self.assertEqual((early.status, early.json.get("code")), (503, "home_unreachable"), early)

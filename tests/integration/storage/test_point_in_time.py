@@ -209,7 +209,9 @@ class Recovery(unittest.TestCase):
             eu.write(ADA, increment("/gold", 100))
             backups.append(self.backup(eu, name))
             self.run_retention(eu, "combat/x")
+        us.start()  # An erasure waits for a second region.
         erase(eu, "note/n")
+        us.stop()
         eu.write(ADA, increment("/gold", 10000))
         now = self.backup(eu, "now")
         for target, hero, combat in targets:

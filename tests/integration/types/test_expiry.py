@@ -28,6 +28,10 @@ def history(node, aggregate):
     return [(event["eventType"], event["region"]) for event in events if event["eventType"].startswith("gs.expir")]
 
 
+def read_recipes():
+    return [json.loads(block) for block in re.findall(r"```json\n(.*?)```", MANUAL.read_text(), re.S)]
+
+
 def deleters(node, aggregate):
     return [region for kind, region in history(node, aggregate) if kind == "gs.expired"]
 
@@ -238,8 +242,7 @@ class Outages(unittest.TestCase):
         self.assertEqual(deleters(self.eu, name), [US])
 
     def assert_recipes_work(self):
-        lock, lobby, presence, cooldown = map(json.loads, re.findall(r"```json\n(.*?)```", MANUAL.read_text(), re.S))
-        put_schema(self.eu, "presence", presence | {"lifetime": presence["lifetime"] | {"ttlSeconds": 1}})
+        lock, lobby, _, cooldown = read_recipes()
         self.eu.write("hero/ada", assign("/readyAt", 0))
         for node in self.eu, self.us:
             succeed(node.call_linked("PATCH", "/state/lock/a", lock))
@@ -254,6 +257,8 @@ class Outages(unittest.TestCase):
 
     def test_expiry_waits_only_for_acting_members(self):
         self.start()
+        presence = read_recipes()[2]
+        put_schema(self.eu, "presence", presence | {"lifetime": presence["lifetime"] | {"ttlSeconds": 1}})
         put_schema(self.eu, "lock", {"writes": "home"})
         wait_for("homes", lambda: self.eu.call("GET", "/state/lock/a/home").json.get("agreed"))
         succeed(self.eu.call_linked("PATCH", "/state/lock/a", {"ops": [assign("/holder", 1), expire(at=PAST)]}))

@@ -162,8 +162,7 @@ class TwoRegions(unittest.TestCase):
 
     def worker(self, name, **settings):
         succeed(self.eu.call("PUT", "/subscriptions/" + name, {"from": "now", **settings}))
-        return lambda: [one["eventType"] for one in self.eu.call(
-            "POST", f"/subscriptions/{name}/take", {"limit": 100}).json["events"] if one["eventType"].startswith("gs.")]
+        return lambda: [one["eventType"] for one in self.take(self.eu, name) if one["eventType"].startswith("gs.")]
 
     def assert_published(self, name, deletions, state):
         """The feed has these events with a deletion, SQL has the same operations, and they add up to `state`."""
