@@ -70,7 +70,8 @@ enum gs_event_flag {
     GS_EVENT_CALL = 1 << 1,      /* An action has computed the changes, from the arguments in the event's data. */
     GS_EVENT_DEPENDENT = 1 << 2, /* In another state, the request might have been rejected, or made other changes. */
     GS_EVENT_ATOMIC = 1 << 3,    /* The event is one of several in an atomic batch. */
-    GS_EVENT_FLAGS_ALL = (1 << 4) - 1
+    GS_EVENT_FINAL = 1 << 4,     /* The event records the rejection of a marked retry. */
+    GS_EVENT_FLAGS_ALL = (1 << 5) - 1
 };
 
 struct gs_event {

@@ -24,7 +24,7 @@ enum gs_op_property {
     GS_OPS_WRITES_NO_VALUE = 1 << 16,
     /* The operation replaces the flag or season that its writer has seen, and wins against concurrent ones. */
     GS_OPS_SUPERSEDES = 1 << 17,
-    GS_OPS_REMOVES = 1 << 18,     /* The operation takes a field, an element, a member or a flag away. */
+    GS_OPS_REMOVES = 1 << 18,     /* The operation takes a field, an element, a member, a flag or a season away. */
     GS_OPS_READS_STATE = 1 << 19, /* In another state, the operation could fail or make another change. */
     GS_OPS_TAKES_INDEX = 1 << 20, /* The operation names a position, unless it has the ids of entries. */
 

@@ -3,6 +3,7 @@
 #include "node/base/assertion.h"
 #include "node/history/locate.h"
 #include "node/history/past_schema.h"
+#include "node/model/commands/repeat.h"
 #include "node/model/event_types.h"
 #include "node/model/internal_types.h"
 #include "node/verdicts/compensation.h"
@@ -12,6 +13,41 @@
 #include <globalstate/fields.h>
 
 enum { CONFLICTS_MAX = 5, SEARCHED_MAX = 256, PAGE = 64, KEY_MS = 86400000 };
+
+/* The events that are canceled together: one, or those of an atomic batch. */
+struct unit {
+    const struct gs_event *first, *end;
+};
+
+static bool are_atomic(const struct gs_event *a, const struct gs_event *b) {
+    return (a->flags & b->flags & GS_EVENT_ATOMIC) != 0 &&
+           memcmp(a->idempotency.key, b->idempotency.key, sizeof a->idempotency.key) == 0;
+}
+
+static struct unit find_unit(const struct gs_event_cursor *cursor) {
+    const struct gs_event *events = cursor->record->events;
+    struct unit unit = {cursor->event, cursor->event + 1};
+    while (unit.first > events && are_atomic(unit.first - 1, cursor->event)) {
+        unit.first--;
+    }
+    while (unit.end < events + cursor->record->head.count && are_atomic(unit.end, cursor->event)) {
+        unit.end++;
+    }
+    return unit;
+}
+
+/* The goal for one aggregate has the unit's events that change it. They are in `arena`. */
+static struct gs_rollback_goal make_goal(struct unit unit, const struct gs_event_change *change,
+                                         struct gs_arena *arena) {
+    struct gs_rollback_event *ids = gs_arena_alloc(arena, (size_t)(unit.end - unit.first) * sizeof *ids);
+    struct gs_rollback_goal goal = {.events = ids, .releases_names = true};
+    for (const struct gs_event *event = unit.first; event < unit.end; event++) {
+        if (gs_repeat_find_change(event, change) != NULL) {
+            ids[goal.event_count++] = (struct gs_rollback_event){change->delta.origin, event->seq};
+        }
+    }
+    return goal;
+}
 
 /* Equal rollbacks are left to their repair, and the node's own records are not rolled back. */
 static bool is_cancelable(const struct gs_event_cursor *cursor, const struct gs_event_change *change) {
@@ -30,10 +66,20 @@ static bool is_negative(const struct gs_aggregate *state, const struct gs_path *
     return is;
 }
 
+/* The surviving event removes the same values, which is no spending. */
+static bool only_gives(const struct gs_delta *delta, const struct gs_path *path) {
+    bool does = true;
+    for (const struct gs_change *it = delta->changes; does && it < delta->changes + delta->count; it++) {
+        does = !(gs_change_removes(it) || it->kind == GS_OP_DELETE) || !gs_path_contains(&it->path, path);
+    }
+    return does;
+}
+
 /* Returns 1 if later events have spent or removed what the change gave, 0 if not, or the reason why it must stay. */
-static int assess(const struct gs_past *past, const struct gs_event_change *change, struct gs_rollback_goal goal,
+static int assess(const struct gs_past *past, const struct gs_event_change *change, struct unit unit,
                   struct gs_problem *problem) {
     struct gs_rollback_plan plan = {0};
+    struct gs_rollback_goal goal = make_goal(unit, change, &plan.arena);
     struct gs_violations broken = {.arena = &plan.arena};
     const struct gs_schema *schema = NULL;
     bool is_spent = false;
@@ -51,7 +97,8 @@ static int assess(const struct gs_past *past, const struct gs_event_change *chan
     }
     for (uint32_t i = 0; error == 0 && i < plan.uncertain_count; i++) { /* a log also removes entries by itself */
         is_spent |= strcmp(plan.uncertain[i].reason, "removed") == 0 &&
-                    gs_aggregate_field(plan.before, &plan.uncertain[i].path, NULL) != GS_TYPE_LOG;
+                    gs_aggregate_field(plan.before, &plan.uncertain[i].path, NULL) != GS_TYPE_LOG &&
+                    only_gives(&change->delta, &plan.uncertain[i].path);
     }
     const int result = error == GS_EERASED ? 0 : error != 0 ? error : is_spent && plan.count > 0;
     gs_rollback_plan_close(&plan);
@@ -80,69 +127,96 @@ static int report(const struct gs_event_cursor *cursor, uint32_t change, const s
     return error;
 }
 
-/* If there is nothing to cancel, the write only records its key. `goal` is NULL if that is known. */
-static int cancel(const struct gs_event_cursor *cursor, const struct gs_rollback_goal *goal,
-                  struct gs_command *command) {
+/* If there is nothing to cancel, the write only records its key. `unit` is empty if that is known. */
+static int cancel(const struct gs_event_cursor *cursor, struct unit unit, struct gs_command *command) {
     static const char reason[] = "another region answered a retry of the same request";
-    const uint32_t count = goal != NULL ? cursor->event->change_count : 0;
     struct gs_write *write = gs_arena_alloc(&command->arena, sizeof *write);
-    struct gs_write_change *changes = gs_arena_alloc(&command->arena, (count + 1) * sizeof *changes);
+    struct gs_write_change *changes = gs_arena_alloc(&command->arena, (GS_EVENT_AGGREGATES_MAX + 1) * sizeof *changes);
+    struct gs_cancelled *ids = gs_arena_alloc(&command->arena, (size_t)(unit.end - unit.first + 1) * sizeof *ids);
+    struct gs_rollback_plan first = {0};
+    uint32_t count = 0;
     *write = (struct gs_write){.internal = true, .undivided = true, .changes = changes};
     command->request.write.writes = write;
     command->request.write.count = 1;
-    for (uint32_t i = 0; i < count; i++) {
-        const struct gs_event_change *change = &cursor->event->changes[i];
-        struct gs_rollback_plan plan = {0};
-        int error = is_cancelable(cursor, change)
-                        ? gs_compensation_plan(command, cursor->past, change, goal, &plan,
-                                               &changes[write->change_count], &(struct gs_problem){0})
-                        : 0;
-        if (error == 0 && plan.count > 0 && write->change_count++ == 0) {
-            error = gs_compensation_describe(command, write, &plan, gs_slice_make(reason, strlen(reason)));
-        }
-        if (error != 0 && error != GS_EERASED) {
-            return error;
+    for (const struct gs_event *event = unit.first; event < unit.end; event++) {
+        ids[count++] = (struct gs_cancelled){.origin = cursor->record->head.origin, .seq = event->seq};
+        for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
+            const struct gs_rollback_goal goal = make_goal(unit, on, &command->arena);
+            struct gs_rollback_plan plan = {0};
+            const int error = is_cancelable(cursor, on) && goal.events->seq == event->seq
+                                  ? gs_compensation_plan(command, cursor->past, on, &goal, &plan,
+                                                         &changes[write->change_count], &(struct gs_problem){0})
+                                  : 0;
+            if (error == 0 && plan.count > 0 && write->change_count++ == 0) {
+                first = plan;
+            }
+            if ((error != 0 && error != GS_EERASED) || write->change_count > GS_EVENT_AGGREGATES_MAX) {
+                return error != 0 ? error : GS_ETOOBIG;
+            }
         }
     }
+    first.cancelled = ids;
+    first.count = count;
+    first.confirmed_count = 0;
     if (write->change_count == 0) {
         write->event_type = gs_slice_make("gs.answered", strlen("gs.answered"));
         changes[write->change_count++] =
             (struct gs_write_change){.aggregate_type = gs_slice_make(GS_REQUEST_TYPE, strlen(GS_REQUEST_TYPE)),
                                      .aggregate_id = gs_slice_make("ok", strlen("ok"))};
+        return 0;
+    }
+    return gs_compensation_describe(command, write, &first, gs_slice_make(reason, strlen(reason)));
+}
+
+/* Returns 0 or a transient error. Sets `*ret_spent` to a change that was spent or must stay, if there is one. */
+static int assess_unit(const struct gs_event_cursor *cursor, struct unit unit, struct gs_problem *refusal,
+                       const struct gs_event_change **ret_spent) {
+    for (const struct gs_event *event = unit.first; event < unit.end; event++) {
+        for (uint32_t i = 0; refusal->code == 0 && i < event->change_count; i++) {
+            const struct gs_event_change *on = &event->changes[i];
+            struct gs_problem problem = {0};
+            int result = is_cancelable(cursor, on) ? assess(cursor->past, on, unit, &problem) : 0;
+            if (gs_compensation_is_transient(result)) {
+                return result;
+            }
+            if (result > 0 && unit.end - unit.first > 1) { /* a compensation cancels only one event */
+                result = gs_problem_set(&problem, GS_EINVAL, NULL, "it was spent, and belongs to an atomic batch");
+            }
+            *ret_spent = result != 0 ? on : *ret_spent;
+            if (result < 0) {
+                gs_compensation_refuse(refusal, result, &problem);
+            }
+        }
     }
     return 0;
 }
 
-/* Sets `*ret_command`, possibly also after an error. */
-static int prepare(struct gs_event_cursor *cursor, const struct gs_duplicate *duplicate, struct gs_problem *refusal,
-                   struct gs_command **ret_command) {
-    const struct gs_rollback_goal goal = {.events = &(struct gs_rollback_event){duplicate->origin, duplicate->seq},
-                                          .event_count = 1,
-                                          .releases_names = true};
-    int result = gs_event_cursor_find(cursor, &duplicate->origin, duplicate->seq);
-    if (gs_compensation_is_transient(result)) {
-        return result;
+/* `newer` is the preceding duplicate of the exchange, or NULL. If it is in the same unit, it decides for this one. Sets
+ * `*ret_command`, possibly also after an error. */
+static int prepare(struct gs_event_cursor *cursor, const struct gs_duplicate *duplicate,
+                   const struct gs_duplicate *newer, struct gs_problem *refusal, struct gs_command **ret_command) {
+    int error = gs_event_cursor_find(cursor, &duplicate->origin, duplicate->seq);
+    if (gs_compensation_is_transient(error)) {
+        return error;
     }
-    const bool is_there = result == 0 && cursor->event->clock == duplicate->clock;
-    uint32_t reported = refusal->code != 0 ? 0 : UINT32_MAX;
-    for (uint32_t i = 0; is_there && refusal->code == 0 && i < cursor->event->change_count; i++) {
-        const struct gs_event_change *change = &cursor->event->changes[i];
-        struct gs_problem problem = {0};
-        result = is_cancelable(cursor, change) ? assess(cursor->past, change, goal, &problem) : 0;
-        if (gs_compensation_is_transient(result)) {
-            return result;
-        }
-        reported = result != 0 ? i : reported;
-        if (result < 0) {
-            gs_compensation_refuse(refusal, result, &problem);
-        }
+    const bool is_there = error == 0 && cursor->event->clock == duplicate->clock;
+    struct unit unit = is_there ? find_unit(cursor) : (struct unit){0};
+    if (is_there && newer != NULL && gs_origin_equal(&newer->origin, &duplicate->origin) &&
+        newer->seq > duplicate->seq && newer->seq <= unit.end[-1].seq) {
+        unit = (struct unit){0};
     }
-    result = is_there && reported != UINT32_MAX ? report(cursor, reported, refusal, ret_command) : 0;
-    if (result == 0 && *ret_command == NULL) {
+    const struct gs_event_change *spent = unit.first != NULL && refusal->code != 0 ? cursor->event->changes : NULL;
+    error = assess_unit(cursor, unit, refusal, &spent);
+    if (error == 0 && spent != NULL) {
+        struct gs_event_cursor at = *cursor;
+        at.event = unit.first + (spent->delta.seq - unit.first->seq);
+        error = report(&at, (uint32_t)(spent - at.event->changes), refusal, ret_command);
+    }
+    if (error == 0 && *ret_command == NULL) {
         *ret_command = gs_command_new(GS_COMMAND_WRITE);
-        result = cancel(cursor, is_there && refusal->code == 0 ? &goal : NULL, *ret_command);
+        error = cancel(cursor, refusal->code == 0 ? unit : (struct unit){0}, *ret_command);
     }
-    return result;
+    return error;
 }
 
 /* Moves to the next duplicate, unless this one gets another write now. */
@@ -165,10 +239,11 @@ struct gs_command *gs_cancellations_next(struct gs_cancellations *progress, cons
     struct gs_event_cursor cursor = {.past = past};
     struct gs_command *command = NULL;
     while (command == NULL && progress->next < facts->duplicate_count) {
-        const int error = prepare(&cursor, &facts->duplicates[progress->next], &progress->refusal, &command);
+        const struct gs_duplicate *next = &facts->duplicates[progress->next];
+        const int error = prepare(&cursor, next, progress->next > 0 ? next - 1 : NULL, &progress->refusal, &command);
         if (error == 0) {
             GS_ASSERT(command != NULL);
-            ((struct gs_write *)command->request.write.writes)->idempotency = facts->duplicates[progress->next].key;
+            ((struct gs_write *)command->request.write.writes)->idempotency = next->key;
         } else {
             gs_command_free(command);
             command = NULL;

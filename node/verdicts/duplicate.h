@@ -1,7 +1,8 @@
 /* Cancels the duplicates that the core reports (node/core/rules/duplicates.h).
  *
- * One gs.rollback event cancels a duplicate on all of its aggregates. A duplicate that was spent also gets a violation
- * record. It stays in effect if its cancellation would break a bound or a rule, or is impossible. */
+ * One gs.rollback event cancels a duplicate on all of its aggregates, together with the other events of its atomic
+ * batch. A duplicate that was spent also gets a violation record. It stays in effect if its cancellation would break a
+ * bound or a rule, or is impossible. */
 #ifndef GS_NODE_VERDICTS_DUPLICATE_H
 #define GS_NODE_VERDICTS_DUPLICATE_H
 

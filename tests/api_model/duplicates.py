@@ -79,7 +79,9 @@ def await_cancellations(session: Session, key: str, count: int) -> None:
     """A cancellation may change no value, so only the history shows it."""
     def count_canceled() -> int:
         events = session.pages("history", REGIONS[0], f"/events/{session.name(key)}?limit=1000", "events")
-        return sum(len(event["data"]["cancels"]) for event in events if event["eventType"] == "gs.rollback")
+        ids = {event["eventId"] for event in events}  # the cancellation of an atomic batch also names other events
+        return sum(len(ids.intersection(event["data"]["cancels"])) for event in events
+                   if event["eventType"] == "gs.rollback")
 
     session.eventually(lambda: Difference("duplicate: not canceled once", f"{key}: {count_canceled()} of {count}"),
                        lambda: count_canceled() == count)

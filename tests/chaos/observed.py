@@ -167,10 +167,13 @@ class Faults:
         # The joining region has no worker that a gap could stop.
         nodes = [node for node in self.cluster if fault != self.lost_disk or node is not self.joining]
         node, self.start = self.joining if fault == self.join else self.dice.choice(nodes), now()
+        returns = node.log().count('"disk_found"') if fault == self.short_partition else None
         fault(node)
         self.network.heal()
         healed = now()
         suspensions.wait_returned(*self.cluster)
+        if returns is not None and returns < node.log().count('"disk_found"'):  # it has outlasted GS_SUSPEND_AFTER
+            self.record("suspend", node, self.start)
         print(f"{self.start:.1f}: {fault.__name__} of {node.region} for {healed - self.start:.1f} s, "
               f"recovered after {now() - healed:.1f} s", flush=True)
 

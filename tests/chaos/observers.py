@@ -126,8 +126,8 @@ class Observers:
             self.wait("SQL", lambda: self.database.query(BEHIND_SQL) == [["0"]])
             self.record("sql", "receive", now(), events=[json.loads(row) for row, in self.database.query(EVENTS_SQL)])
         states = {name: state for name, (_, _, state) in self.node.states(*PAYING, *EXPIRING).items()}
-        lost = [op.get("path") for each in insist(self.node, "GET", "/forks")["imports"]["refused"]
-                for change in each["changes"] for op in change["ops"]]
+        listed = insist(self.node, "GET", "/forks?allRegions=true")["imports"]["refused"]  # a new disk has copies
+        lost = [op.get("path") for each in listed for change in each["changes"] for op in change["ops"]]
         self.record("administrator", "read-all", now(), states=states, accounts=sorted(self.node.states("account")),
                     lost=lost, workers=list(self.names), snapshots=self.node.log().count("snapshot_taken"))
 

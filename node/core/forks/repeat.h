@@ -21,8 +21,6 @@ int gs_repeat_plan(const struct gs_core *core, uint32_t index, struct gs_arena *
 
 /* Records that the write reads or changes an aggregate, for `follows_listed`. */
 void gs_repeat_note_use(const struct gs_core *core, struct gs_repeat *repeat, struct gs_slice type, struct gs_slice id);
-/* Returns the event's change to the aggregate of `like`, or NULL. */
-const struct gs_event_change *gs_repeat_find_change(const struct gs_event *event, const struct gs_event_change *like);
 
 static inline bool gs_repeat_is_held(const struct gs_repeat *repeat) {
     return !repeat->is_confirmed && (repeat->doubt != NULL || repeat->conflict[0] != '\0' || repeat->has_drawn);

@@ -5,39 +5,17 @@
 #include "node/core/waits/waits.h"
 #include "node/core/write/prepare.h"
 #include "node/model/deletion.h"
-#include "node/model/render/event_changes.h"
 
 #include <globalstate/once.h>
-
-/* Either change may be NULL. */
-static void compare_effects(struct gs_repeat *repeat, const struct gs_event_change *lost,
-                            const struct gs_event_change *now) {
-    const struct gs_delta *old_delta = lost != NULL ? &lost->delta : &(struct gs_delta){0};
-    const struct gs_delta *new_delta = now != NULL ? &now->delta : &(struct gs_delta){0};
-    for (uint32_t i = 0, j = 0; repeat->conflict[0] == '\0' && (i < old_delta->count || j < new_delta->count);) {
-        struct gs_buffer was = {0};
-        struct gs_buffer is = {0};
-        gs_render_next_effect(old_delta, &i, &was);
-        gs_render_next_effect(new_delta, &j, &is);
-        if (strcmp((const char *)was.bytes, (const char *)is.bytes) != 0) {
-            struct gs_problem both; /* it ends a long text at a whole character */
-            gs_problem_set(&both, GS_EPRECONDITION, NULL, ": it wrote %s, and would write %s", (const char *)was.bytes,
-                           (const char *)is.bytes);
-            gs_repeat_report(repeat, "the call has another effect on", lost != NULL ? lost : now, NULL, both.detail);
-        }
-        gs_buffer_close(&was);
-        gs_buffer_close(&is);
-    }
-}
 
 static void compare_events(const struct gs_core *core, struct gs_repeat *repeat, const struct gs_event *now) {
     const struct gs_event *lost = repeat->event;
     for (uint32_t i = 0; repeat->args.length > 0 && i < lost->change_count; i++) {
-        compare_effects(repeat, &lost->changes[i], gs_repeat_find_change(now, &lost->changes[i]));
+        gs_repeat_compare_effects(repeat, &lost->changes[i], gs_repeat_find_change(now, &lost->changes[i]));
     }
     for (const struct gs_event_change *on = now->changes; on < now->changes + now->change_count; on++) {
         if (gs_repeat_find_change(lost, on) == NULL) {
-            compare_effects(repeat, NULL, on);
+            gs_repeat_compare_effects(repeat, NULL, on);
         }
         for (const struct gs_change *it = on->delta.changes; it < on->delta.changes + on->delta.count; it++) {
             const uint64_t expiry_ms = gs_change_sets_or_cancels_expiry(it) ? gs_change_expiry_ms(it) : 0;

@@ -101,16 +101,6 @@ static bool has_events_of_members(const struct gs_core *core) {
     return has;
 }
 
-const struct gs_event_change *gs_repeat_find_change(const struct gs_event *event, const struct gs_event_change *like) {
-    for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
-        if (gs_slice_compare(on->aggregate_type, like->aggregate_type) == 0 &&
-            gs_slice_compare(on->aggregate_id, like->aggregate_id) == 0) {
-            return on;
-        }
-    }
-    return NULL;
-}
-
 static bool share_aggregate(const struct gs_event *a, const struct gs_event *b) {
     bool share = false;
     for (uint32_t i = 0; !share && i < a->change_count; i++) {

@@ -87,7 +87,7 @@ static int admit(struct gs_core *core, struct gs_command *command, bool has_aggr
 
 static int check_renames(const struct gs_core *core, struct gs_command *command, const struct gs_schema *schema,
                          struct gs_slice id, const struct gs_aggregate *aggregate) {
-    return command->request.contradictions.force
+    return command->request.contradictions.force || command->request.contradictions.deletes
                ? 0
                : gs_renames_check(core, command->request.contradictions.type, schema, id, aggregate, &command->problem);
 }

@@ -21,9 +21,11 @@ static void add(struct gs_judging *judging, const struct gs_duplicate *duplicate
 
 bool gs_duplicates_notice(struct gs_core *core, const gs_origin *origin, const struct gs_event *event,
                           const struct gs_idempotency_entry *known) {
-    const bool is_later =
-        event->clock != known->clock ? event->clock > known->clock : gs_origin_compare(origin, &known->origin) > 0;
-    const uint64_t apart_ms = gs_hlc_ms(is_later ? event->clock - known->clock : known->clock - event->clock);
+    /* The events of one batch share their millisecond, so all of them are earlier or all are later. */
+    const uint64_t ms = gs_hlc_ms(event->clock);
+    const uint64_t known_ms = gs_hlc_ms(known->clock);
+    const bool is_later = ms != known_ms ? ms > known_ms : gs_origin_compare(origin, &known->origin) > 0;
+    const uint64_t apart_ms = is_later ? ms - known_ms : known_ms - ms;
     if (apart_ms >= core->config.idempotency_ms || !gs_new_id_same_request(event, known->request)) {
         return is_later && apart_ms >= core->config.idempotency_ms;
     }
@@ -33,7 +35,10 @@ bool gs_duplicates_notice(struct gs_core *core, const gs_origin *origin, const s
     const bool is_answer = event->change_count == 1 && gs_slice_is(event->changes->aggregate_type, GS_REQUEST_TYPE);
     const bool was_idle = was_answer && error == 0;
     const bool is_idle = is_answer && gs_slice_is(event->changes->aggregate_id, gs_error_name(0));
-    const bool survives = is_idle == was_idle ? is_later : was_idle;
+    const bool is_final = (event->flags & GS_EVENT_FINAL) != 0;
+    const bool survives = is_final != gs_idempotency_is_final(known) ? is_final
+                          : is_idle == was_idle                      ? is_later
+                                                                     : was_idle;
     /* Operators may have corrected what release 0.8 stored. */
     if (!(survives ? was_answer : is_answer) && core->config.judges && gs_forms_has_reached(core, GS_FORM_ANSWERS)) {
         add(&core->rules->judging, &(struct gs_duplicate){.origin = survives ? known->origin : *origin,

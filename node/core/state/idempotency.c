@@ -139,9 +139,16 @@ int gs_idempotency_note_restored(struct gs_core *core) {
 
 /* Such an entry has one version, and no aggregate comes to so great a one: UINT64_MAX plus the (negative) code. For a
  * guard with a reason, it is UINT64_MAX - FIRST_GUARD - the number of the op. */
+constexpr uint32_t FINAL_ANSWER = 1 << 15; /* is added to the code of a marked retry's rejection */
+static_assert(FIRST_GUARD + GS_OPS_PER_EVENT_MAX <= FINAL_ANSWER, "no code has that bit");
+
+bool gs_idempotency_is_final(const struct gs_idempotency_entry *entry) {
+    return gs_idempotency_is_answer(entry, &(int){0}, &(uint32_t){0}) && (~entry->versions[0] & FINAL_ANSWER) != 0;
+}
+
 bool gs_idempotency_is_answer(const struct gs_idempotency_entry *entry, int *ret_error, uint32_t *ret_guard) {
     bool answer = entry->version_count == 1 && entry->versions[0] > UINT64_MAX - UINT16_MAX;
-    uint32_t code = answer ? (uint32_t)(UINT64_MAX - entry->versions[0]) : 0;
+    uint32_t code = answer ? (uint32_t)(UINT64_MAX - entry->versions[0]) & ~FINAL_ANSWER : 0;
     *ret_error = code >= FIRST_GUARD ? GS_EGUARD : -(int)code;
     *ret_guard = code >= FIRST_GUARD ? code - FIRST_GUARD : UINT32_MAX;
     return answer;
@@ -179,6 +186,7 @@ static bool names_answer(const struct gs_event *event, uint64_t *ret_version) {
             *ret_version = UINT64_MAX - (uint64_t)-code;
         }
     }
+    *ret_version -= (event->flags & GS_EVENT_FINAL) != 0 ? FINAL_ANSWER : 0;
     return true;
 }
 

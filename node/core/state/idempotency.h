@@ -90,6 +90,8 @@ struct gs_idempotency_entry {
  * code, or 0. If the response gave the reason of a failed `require` operation, `*ret_guard` is its index among the
  * write's operations; otherwise it is UINT32_MAX. */
 bool gs_idempotency_is_answer(const struct gs_idempotency_entry *entry, int *ret_error, uint32_t *ret_guard);
+/* True for the rejection of a marked retry (GS_EVENT_FINAL). */
+bool gs_idempotency_is_final(const struct gs_idempotency_entry *entry);
 /* Builds, in `ret_name`, the id of the gs.request aggregate that records the outcome of a request that changed nothing.
  * `guard` is the index of a failed `require` operation, or UINT32_MAX. */
 struct gs_slice gs_idempotency_name_answer(int error, uint32_t guard, char ret_name[GS_ID_BYTES_MAX]);

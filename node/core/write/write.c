@@ -8,6 +8,7 @@
 #include "node/core/origins/merged.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/access.h"
 #include "node/core/rules/rules.h"
@@ -284,7 +285,7 @@ static int accept_write(struct gs_core *core, struct gs_command *command, const 
  * the core. Where the group has no room left for it the request is not remembered. `reason` is that of a rejected call,
  * which a retry cannot find in its request. */
 static int remember_answer(struct gs_core *core, const struct gs_write *write, int error, const struct gs_op *guard,
-                           struct gs_slice reason, uint64_t *group) {
+                           struct gs_slice reason, bool is_marked, uint64_t *group) {
     char name[GS_ID_BYTES_MAX];
     struct gs_buffer detached = {0};
     if (reason.length > 0) {
@@ -313,6 +314,8 @@ static int remember_answer(struct gs_core *core, const struct gs_write *write, i
     struct gs_write_result result = {0};
     const uint64_t version = 0;
     int failed = gs_write_prepare(core, NULL, &record, &arena, &prepared, &result);
+    prepared.event.flags =
+        is_marked && gs_forms_may_write(core, GS_FORM_ANSWERS) ? GS_EVENT_DESCRIBED | GS_EVENT_FINAL : 0;
     failed = failed != 0 ? failed : gs_group_add_event(core, &prepared.event);
     if (failed == 0) {
         *group = core->log.open.number;
@@ -351,7 +354,7 @@ static int remember_refusals(struct gs_core *core, const struct gs_command *comm
         if (command->request.write.writes[i].idempotency.present && !result->replayed && is_final(result->error) &&
             !result->is_unreachable) {
             error = remember_answer(core, &command->request.write.writes[i], result->error, result->guard,
-                                    (struct gs_slice){0}, group);
+                                    (struct gs_slice){0}, command->request.write.follows_unknown, group);
         }
     }
     return error;
@@ -390,7 +393,8 @@ int gs_write_record_rejection(struct gs_core *core, struct gs_command *command) 
         const struct gs_slice reason = request->call == NULL   ? (struct gs_slice){0}
                                        : result->guard != NULL ? gs_op_reason(result->guard)
                                                                : request->call->reason;
-        error = remember_answer(core, &request->writes[i], code, result->guard, reason, &command->progress.write.group);
+        error = remember_answer(core, &request->writes[i], code, result->guard, reason, request->follows_unknown,
+                                &command->progress.write.group);
         result->records_rejection = gs_idempotency_known(core, command, i) != NULL;
         command->error = result->records_rejection ? 0 : GS_EUNCERTAIN;
     }
@@ -467,7 +471,8 @@ int gs_write_carry_out(struct gs_core *core, struct gs_command *command, uint32_
         error = result->already_applied ? 0 : note_claim(core, command, write);
         error = error != 0 ? error : leave_unchanged(core, command, write, result, group);
         const bool records_key = write->idempotency.present && command->request.write.call == NULL;
-        fatal = error == 0 && records_key ? remember_answer(core, write, 0, NULL, (struct gs_slice){0}, group) : 0;
+        fatal =
+            error == 0 && records_key ? remember_answer(core, write, 0, NULL, (struct gs_slice){0}, false, group) : 0;
     } else if (error == 0) {
         gs_write_set_flags(core, &command->request.write, write, &prepared.event);
         error = gs_group_add_event(core, &prepared.event);

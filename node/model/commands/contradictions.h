@@ -14,6 +14,7 @@ struct gs_contradictions_request {
     /* Accept a schema under which stored values lose their field names (GS_ERENAME), or which an unreachable region
      * would need (GS_ENOTLINKED). */
     bool force;
+    bool deletes; /* the schema is being deleted, which never causes GS_ERENAME */
     bool is_last; /* no page follows, so the aggregates after this page are not scanned */
 };
 

@@ -57,8 +57,15 @@ struct gs_repeat {
 /* Sets `conflict` to "BEFORE type/id/path AFTER", unless it is set. `path` may be NULL. */
 void gs_repeat_report(struct gs_repeat *repeat, const char *before, const struct gs_event_change *on,
                       const struct gs_path *path, const char *after);
+/* Reports the first difference between a call's lost change and its new one. Either may be NULL. */
+void gs_repeat_compare_effects(struct gs_repeat *repeat, const struct gs_event_change *lost,
+                               const struct gs_event_change *now);
+/* Returns the event's change to the aggregate of `like`, or NULL. */
+const struct gs_event_change *gs_repeat_find_change(const struct gs_event *event, const struct gs_event_change *like);
 bool gs_repeat_is_predecessor(const struct gs_repeat *repeat, const gs_origin *origin, uint64_t seq);
-/* True if the change takes a field, an element, a member or a flag away. */
+/* True if `inner` is `outer`, or is below it. */
+bool gs_path_contains(const struct gs_path *outer, const struct gs_path *inner);
+/* True if the change takes a field, an element, a member, a flag or a season away. */
 bool gs_change_removes(const struct gs_change *change);
 /* Returns a change of `delta` that `lost` would overwrite, or that removes something to which `lost` writes; or NULL.
  */

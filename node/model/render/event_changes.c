@@ -1,13 +1,10 @@
 #include "node/model/render/event_changes.h"
 
-#include "node/model/commands/repeat.h"
 #include "node/model/event_types.h"
-#include "node/model/op_properties.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
-#include <globalstate/timers.h>
 
 bool gs_event_announces_expiry(const struct gs_event *event) {
     return event->change_count == 1 && event->changes->delta.count == 1 &&
@@ -65,24 +62,4 @@ void gs_render_event_data(const struct gs_event *event, struct gs_buffer *out) {
     if (erased) {
         gs_json_bool(out, "dataErased", true);
     }
-}
-
-/* New entries get new ids, and timers have no JSON. */
-void gs_render_next_effect(const struct gs_delta *delta, uint32_t *next, struct gs_buffer *out) {
-    while (*next < delta->count && gs_change_is_incidental(&delta->changes[*next])) {
-        ++*next;
-    }
-    const struct gs_change *change = *next < delta->count ? &delta->changes[(*next)++] : NULL;
-    if (change == NULL) {
-        gs_buffer_text(out, "nothing");
-    } else if (gs_op_size_of(change->kind) == GS_OP_SIZE_ENTRIES || gs_path_is_timer(&change->path)) {
-        gs_op_write_json(&(struct gs_op){.kind = change->value.length > 0 ? GS_OP_SET : GS_OP_UNSET,
-                                         .path = change->path,
-                                         .value = change->value},
-                         out);
-    } else {
-        gs_delta_write_json(
-            &(struct gs_delta){.origin = delta->origin, .seq = delta->seq, .count = 1, .changes = change}, out);
-    }
-    gs_buffer_byte(out, '\0');
 }

@@ -18,7 +18,5 @@ void gs_render_event_ops(const struct gs_merged_runs *merges, const struct gs_ev
 void gs_render_event_changes(const struct gs_merged_runs *merges, const struct gs_event *event, struct gs_buffer *out);
 /* Appends the members "data", "metadata" and "dataErased" to an open object. */
 void gs_render_event_data(const struct gs_event *event, struct gs_buffer *out);
-/* Appends the delta's next change from `*next` on as text, which is the same whenever the effect is, and a NUL. */
-void gs_render_next_effect(const struct gs_delta *delta, uint32_t *next, struct gs_buffer *out);
 
 #endif

@@ -274,6 +274,7 @@ static int scan_page(struct gs_request *request, struct gs_response *response, s
     command->request.contradictions.restored_links =
         against->plan != NULL ? against->plan->restored_links : (struct gs_slice){0};
     command->request.contradictions.force = against->force;
+    command->request.contradictions.deletes = against->deletes;
     command->request.contradictions.is_last = against->is_last;
     command->request.contradictions.show = against->found < SHOWN_MAX ? SHOWN_MAX - against->found : 0;
     return gs_await_command(request, command, take_page);
@@ -441,8 +442,10 @@ int gs_handle_delete_schema(struct gs_request *request, struct gs_response *resp
         return gs_fault_set(fault, GS_ENOMEM);
     }
     /* As if it were {}, and without a scan: the names of renamed fields end with the schema. */
-    *against = (struct against){
-        .type = request->target.segments[1], .document = gs_text_slice("\x80"), .force = true, .deletes = true};
+    *against = (struct against){.type = request->target.segments[1],
+                                .document = gs_text_slice("\x80"),
+                                .force = gs_query_is(request, "force", "true"),
+                                .deletes = true};
     response->status = 204;
     return await_schema(request, replace, fault);
 }
@@ -486,7 +489,7 @@ int gs_await_schema_plan(struct gs_request *request, struct gs_schema_plan *plan
     }
     *against = (struct against){.type = plan->type,
                                 .document = deletes ? gs_text_slice("\x80") : plan->document,
-                                .force = force || deletes,
+                                .force = force,
                                 .deletes = deletes,
                                 .end_mono_ms = deletes ? 0 : gs_mono_ms() + SCAN_MS,
                                 .plan = plan};

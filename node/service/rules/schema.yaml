@@ -88,12 +88,16 @@
     summary: Delete a schema
     parameters:
       - {$ref: "#/components/parameters/IfMatch"}
+      - name: force
+        in: query
+        description: If `true`, the schema is deleted even if that would cause 409 `not_linked`.
+        schema: {type: string, enum: ["true", "false"]}
     responses:
       "204":
         description: >-
           The schema was deleted. Existing fields retain their types, and renamed fields are accessible only under their
           stored names.
-    x-problems: [not_found, precondition_failed, volatile_type, not_yet_stored, region_retired, draining, starting, store_outcome_unknown]
+    x-problems: [not_found, precondition_failed, volatile_type, not_linked, not_yet_stored, region_retired, draining, starting, store_outcome_unknown]
 
 # The documents that it takes and gives.
 Schema:

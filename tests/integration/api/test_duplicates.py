@@ -59,6 +59,7 @@ class Duplicates(unittest.TestCase):
         assert (answer := node.call("PUT", "/actions/draw", draw)).status < 300, answer
         for name in ("a/put", "a/set", "a/deleted", "a/debt", "a/sold", "purse/spent", "capped/x"):
             node.write(name, add(5))
+        node.write("a/removed", op("set", "/title", value="sir"), op("add", "/items", value="hat"))
         for name in ("a/bounded", "a/spent", "a/batch"):
             node.write(name, op("create", "/gems", type="bounded_counter"))
 
@@ -99,6 +100,17 @@ class Duplicates(unittest.TestCase):
             time.sleep(0.003)
             node.write("a/rejected", op("require", "/gems", min=5), op("add", "/items", value="hat"), status=status,
                        headers={"Idempotency-Key": "rejected", **headers})
+        eu.write("a/delayed", add(5))
+        for node, headers, status in ((us, {"Prefer": "retry"}, 422), (eu, {}, 200)):
+            time.sleep(0.003)
+            node.write("a/delayed", op("require", "/gems", min=5), add(-5), status=status,
+                       headers={"Idempotency-Key": "delayed", **headers})
+        for name in ("whole", "half"):
+            cls.send(name, "POST", "/events", {"atomic": True, "events": [
+                event("a/" + name, add(-30)), event("purse/" + name, add(50)), event("a/" + name, add(-20))]})
+        for node in (eu, us):
+            node.write("purse/half", add(-50))
+        cls.patch("a/removed", op("unset", "/title"), op("remove", "/items", value="hat"), add(1))
         for node, amount in ((eu, 1), (us, 2)):
             node.write("a/different", add(amount), headers={"Idempotency-Key": "reused"})
 
@@ -154,6 +166,21 @@ class Duplicates(unittest.TestCase):
 
     def test_a_later_rejection_stays_true(self):
         self.expect_canceled("a/rejected", {"gems": 5})
+
+    def test_an_earlier_final_rejection_stays_true(self):
+        self.expect_canceled("a/delayed", {"gems": 5})
+        for node in self.cluster:
+            node.write("a/delayed", op("require", "/gems", min=5), add(-5), status=422,
+                       headers={"Idempotency-Key": "delayed"})
+
+    def test_an_atomic_batch_is_canceled_whole_or_not_at_all(self):
+        self.expect_canceled("a/whole", {"gems": -50}, 3)
+        self.expect_canceled("purse/whole", {"gems": 50}, 3)
+        self.expect_reported("purse/half", "flagged", {"gems": 0})
+        self.expect_canceled("a/half", {"gems": -100}, 0)
+
+    def test_a_removal_is_no_spending(self):
+        self.expect_canceled("a/removed", {"gems": 1})
 
     def test_a_bounded_counter(self):
         self.expect_canceled("a/bounded", {"gems": 100})

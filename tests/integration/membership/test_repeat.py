@@ -288,7 +288,7 @@ class LaterChanges(Suspension):
     EXPECTED = {"undone": "unconfirmed rejected", "saved": "unconfirmed", "alone": "repeated", "granted": "repeated",
                 "gone": "unconfirmed", "stamped": "unconfirmed", "timed": "unconfirmed", "ends": "unconfirmed",
                 "left": "unconfirmed", "right": "unconfirmed", "numbered": "unconfirmed", "rolls": "unconfirmed",
-                "copies": "repeated", "reborn": "unconfirmed"}
+                "copies": "repeated", "reborn": "unconfirmed", "scored": "unconfirmed", "trims": "unconfirmed"}
 
     def test_a_repetition_respects_what_happened_later(self) -> None:
         self.start()
@@ -313,6 +313,8 @@ class LaterChanges(Suspension):
         call(ap, "roll", "rolls", "1")
         call(ap, "copy", "copies", "1")
         write(ap, "hero/reborn", increment("/gold", 5), key="reborn")
+        write(ap, "hero/scored", op("score", "/board", member="ada", by=50), key="scored")
+        write(ap, "hero/trims", op("append", "/mail", value="lost", keep=2), key="trims")
         halves = [event("note/half", increment("/swords")), event("hero/smith", increment("/gold", -1))]
         succeed(ap.call("POST", "/events", {"atomic": True, "events": halves}, {"Idempotency-Key": "halves"}))
         swap = [event("hero/" + name, assign("/name", "swapped")) for name in ("left", "right")]
@@ -330,8 +332,10 @@ class LaterChanges(Suspension):
         write(eu, "hero/reborn", op("expire", inSeconds=1))
         wait_for("the expiry", lambda: "gs.expired" in str(eu.call("GET", "/events/hero/reborn").json), 60)
         write(eu, "hero/reborn", increment("/gold", 1))
+        write(eu, "hero/scored", op("reset", "/board", season=1))
+        write(eu, "hero/trims", op("append", "/mail", values=[1, 2, 3], keep=9))
         logged = len(ap.log())
-        self.bring_back(19)
+        self.bring_back(21)
         self.assertEqual([line for line in ap.log()[logged:].splitlines() if FAILURES.search(line)], [])
         self.assertIn("returning", ap.log()[logged:])
         time.sleep(max(0, expiry - time.monotonic()))

@@ -42,6 +42,13 @@ class Renames(unittest.TestCase):
         self.assertEqual(answer.status, status, answer)
         return answer.json
 
+    def isolate_us(self):
+        self.cluster.network.isolate(US)
+        self.addCleanup(self.cluster.network.heal)
+        for region, count in (US, 2), (AP, 1), (EU, 1):
+            wait_for("the partition", lambda: count == sum(
+                peer["reach"] == "none" for peer in self.cluster[region].status()["peers"]))
+
     def assert_everywhere(self, state, id="ada"):
         self.cluster.wait_converged()
         self.assertEqual([node.state(f"{self.type}/{id}") for node in self.cluster], [state] * 3)
@@ -112,8 +119,7 @@ class Renames(unittest.TestCase):
 
     def test_changed_before_the_first_aggregate_arrives(self):
         self.schema(counter("coins", "gold"))
-        self.cluster.network.isolate(US)
-        self.addCleanup(self.cluster.network.heal)
+        self.isolate_us()
         self.patch(op("increment", "/coins", by=500))
         self.schema(counter("coins", max=1000), US, settle=False)
         self.cluster.network.heal()
@@ -122,8 +128,7 @@ class Renames(unittest.TestCase):
 
     def test_renamed_again_before_the_first_aggregate_arrives(self):
         self.schema(counter("coins", "gold"))
-        self.cluster.network.isolate(US)
-        self.addCleanup(self.cluster.network.heal)
+        self.isolate_us()
         self.patch(op("increment", "/coins", by=500))
         self.schema(counter("gems", "coins"), US, "?force=true", settle=False)
         self.cluster.network.heal()
@@ -165,9 +170,8 @@ class Renames(unittest.TestCase):
         """The later schema wins, and inherits the name. A write that did not know the name makes a second field."""
         self.patch(op("increment", "/gold", by=1), id="bob")
         self.cluster.wait_converged()
-        self.cluster.network.isolate(US)
-        self.addCleanup(self.cluster.network.heal)
-        self.schema(counter("coins", "gold"), settle=False)
+        self.isolate_us()
+        self.schema(counter("coins", "gold"), EU, "?force=true", settle=False)
         self.patch(op("increment", "/coins", by=500))
         self.schema(counter("coins", max=900), US, settle=False)
         for id in ("bob", "eve"):

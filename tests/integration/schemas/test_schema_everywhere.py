@@ -37,7 +37,7 @@ class Everywhere(unittest.TestCase):
         self.put("down", VOLATILE)
         self.put("t0", {**VOLATILE, "lifetime": {"kind": "volatile", "ttlSeconds": 30}})
         self.put("t1", {"fields": {**RENAMED["fields"], "/xp": {"type": "counter"}}})
-        self.assertEqual(eu.call("DELETE", "/schema/t2").status, 204)
+        self.assertEqual([eu.call("DELETE", "/schema/t2" + query).status for query in ("", "?force=true")], [409, 204])
 
         ap.start()
         cluster.wait_linked()

@@ -245,10 +245,10 @@ class Outages(unittest.TestCase):
         lock, lobby, _, cooldown = read_recipes()
         self.eu.write("hero/ada", assign("/readyAt", 0))
         for node in self.eu, self.us:
-            succeed(node.call_linked("PATCH", "/state/lock/a", lock))
-            self.assertEqual(node.call("PATCH", "/state/lock/a", lock).json["code"], "guard_failed")
+            succeed(node.call_linked("PATCH", "/state/" + self.lock, lock))
+            self.assertEqual(node.call("PATCH", "/state/" + self.lock, lock).json["code"], "guard_failed")
             name = "lobby/" + succeed(node.call("POST", "/events", lobby)).json["aggregateId"]
-            for each in "lock/a", name:
+            for each in self.lock, name:
                 succeed(node.patch(each, expire(at=PAST)))
         self.eu.write("presence/ada", assign("/zone", 1))
         wait_for("the expiry", lambda: not self.eu.state("presence/ada"))
@@ -261,7 +261,9 @@ class Outages(unittest.TestCase):
         put_schema(self.eu, "presence", presence | {"lifetime": presence["lifetime"] | {"ttlSeconds": 1}})
         put_schema(self.eu, "lock", {"writes": "home"})
         wait_for("homes", lambda: self.eu.call("GET", "/state/lock/a/home").json.get("agreed"))
-        succeed(self.eu.call_linked("PATCH", "/state/lock/a", {"ops": [assign("/holder", 1), expire(at=PAST)]}))
+        self.lock = next(f"lock/{n}" for n in range(99)  # A deleted lock returns to the region that its id selects.
+                         if self.eu.call("GET", f"/state/lock/{n}/home").json["region"] != AP)
+        succeed(self.eu.call_linked("PATCH", "/state/" + self.lock, {"ops": [assign("/holder", 1), expire(at=PAST)]}))
 
         self.lapse("match/drained", lambda: (succeed(self.ap.call("POST", "/cluster/drain", {"to": US})),
                                              self.cluster.wait_converged(), self.ap.stop()))
