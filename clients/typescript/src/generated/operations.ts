@@ -175,8 +175,8 @@ export interface Operations {
     /** List all schemas: `GET /schema`. */
     listSchemas: { arguments: { prefer?: string | undefined }; result: Api.Schemas };
     /** Delete a schema: `DELETE /schema/{type}`. */
-    deleteSchema: { arguments: { type: Api.Name; ifMatch?: string | undefined; prefer?: string | undefined };
-        result: undefined };
+    deleteSchema: { arguments: { type: Api.Name; ifMatch?: string | undefined; force?: "true" | "false" | undefined;
+        prefer?: string | undefined }; result: undefined };
     /** Get a type's schema: `GET /schema/{type}`. */
     getSchema: { arguments: { type: Api.Name; prefer?: string | undefined }; result: Api.Schema };
     /** Create or replace a schema: `PUT /schema/{type}`. */
@@ -390,7 +390,7 @@ export const ROUTES = {
     deleteCheck: ["DELETE", "/rules/checks/{checkId}", [], ["Prefer"], false],
     getCheck: ["GET", "/rules/checks/{checkId}", [], ["Prefer"], false],
     listSchemas: ["GET", "/schema", [], ["Prefer"], false],
-    deleteSchema: ["DELETE", "/schema/{type}", [], ["If-Match", "Prefer"], false],
+    deleteSchema: ["DELETE", "/schema/{type}", ["force"], ["If-Match", "Prefer"], false],
     getSchema: ["GET", "/schema/{type}", [], ["Prefer"], false],
     putSchema: ["PUT", "/schema/{type}", ["dryRun", "force"], ["If-Match", "If-None-Match", "Prefer"], true],
     listTypes: ["GET", "/state", [], ["Prefer"], false],
