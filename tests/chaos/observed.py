@@ -56,7 +56,6 @@ class Faults:
         """Returns the heir, when both sides have had time to announce the other's expiries."""
         self.game.erase(node)
         heir: Node = self.cluster[suspensions.wait_suspended(node, *self.others(node))]
-        self.record("suspend", node, self.start)
         time.sleep(self.dice.uniform(0.5, 1.5) * TTL_SECONDS)
         return heir
 
@@ -167,12 +166,12 @@ class Faults:
         # The joining region has no worker that a gap could stop.
         nodes = [node for node in self.cluster if fault != self.lost_disk or node is not self.joining]
         node, self.start = self.joining if fault == self.join else self.dice.choice(nodes), now()
-        returns = node.log().count('"disk_found"') if fault == self.short_partition else None
+        returns = node.log().count('"disk_found"')
         fault(node)
         self.network.heal()
         healed = now()
         suspensions.wait_returned(*self.cluster)
-        if returns is not None and returns < node.log().count('"disk_found"'):  # it has outlasted GS_SUSPEND_AFTER
+        if returns < node.log().count('"disk_found"'):  # It has returned, perhaps from an unplanned suspension.
             self.record("suspend", node, self.start)
         print(f"{self.start:.1f}: {fault.__name__} of {node.region} for {healed - self.start:.1f} s, "
               f"recovered after {now() - healed:.1f} s", flush=True)

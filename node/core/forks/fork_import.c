@@ -591,6 +591,9 @@ int gs_import_save_note(struct gs_core *core, uint32_t number) {
     }
     const bool is_merging = note->is_suspension && !note->is_listed && import->merge.is_pending;
     note->finished = left == 0 && !is_merging;
+    if (note->is_suspension && !is_merging && !note->is_listed) {
+        import->copies.offer_mono_ms = 0; /* until a peer has a copy, the list depends on this disk */
+    }
     note->is_listed = note->is_suspension && !is_merging;
     if (!note->finished) {
         gs_import_write_note(import, note, &bytes);

@@ -198,10 +198,13 @@ static int may_lift(struct inquiry *inquiry, const struct gs_head *last) {
     return error == 0 || error == GS_ENOTFOUND ? 1 : error;
 }
 
-/* Only a rollback lifts an announcement that its writer had. */
+/* Only a rollback, or a creation after a deletion, lifts an announcement that its writer had. */
 static int correct_renewal(struct inquiry *inquiry) {
     const struct gs_published_change *of = inquiry->of;
     int result = gs_slice_is(of->event->event_type, GS_ROLLBACK_EVENT_TYPE);
+    for (uint32_t i = 0; result == 0 && inquiry->unseen.count > 0 && i < of->change->delta.count; i++) {
+        result = gs_change_marks_deletion(&of->change->delta.changes[i]);
+    }
     for (uint32_t i = 0; result == 0 && i < inquiry->unseen.count; i++) {
         result = may_lift(inquiry, &inquiry->unseen.heads[i]);
     }
