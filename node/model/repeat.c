@@ -66,12 +66,12 @@ const struct gs_change *gs_delta_find_clash(const struct gs_delta *delta, const 
     for (const struct gs_change *it = lost->changes; it < lost->changes + lost->count; it++) {
         const bool may_trim = it->kind == GS_OP_APPEND && it->keep > 0;
         const bool overwrites =
-            may_trim ||
-            (it->kind != GS_OP_MAKE_MAP &&
-             gs_op_has(it->kind, GS_OPS_OVERWRITES | GS_OPS_REVOKES | GS_OPS_NAMES_ELEMENT | GS_OPS_SUPERSEDES));
+            it->kind != GS_OP_MAKE_MAP &&
+            gs_op_has(it->kind, GS_OPS_OVERWRITES | GS_OPS_REVOKES | GS_OPS_NAMES_ELEMENT | GS_OPS_SUPERSEDES);
         for (const struct gs_change *other = delta->changes; other < delta->changes + delta->count; other++) {
-            if ((gs_change_removes(other) && covers(other, it)) ||
-                (overwrites && !gs_change_is_incidental(other) && covers(it, other))) {
+            const bool is_lost = may_trim ? gs_op_size_of(other->kind) == GS_OP_SIZE_ENTRIES
+                                          : overwrites && !gs_change_is_incidental(other);
+            if ((gs_change_removes(other) && covers(other, it)) || (is_lost && covers(it, other))) {
                 return other;
             }
         }

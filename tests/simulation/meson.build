@@ -182,13 +182,15 @@ test('simulation-replacements', executable(
   kwargs: unoptimized_test,
 ), args: ['--first', '1', '--seeds', '40'], suite: 'simulation', timeout: 600)
 
-test('simulation-recovery-law', executable(
+test_recovery_law = executable(
   'test_recovery_law',
   files('payouts.c', 'test_recovery_law.c'),
   link_with: simulation,
   dependencies: [cheap_signatures, core, script, subscriptions, runtime, test_batches],
   kwargs: unoptimized_test,
-), args: ['--first', '1', '--seeds', '40'], suite: 'simulation', timeout: 600)
+)
+test('simulation-recovery-law', test_recovery_law, args: ['--first', '1', '--seeds', '40'], suite: 'simulation', timeout: 600)
+test('simulation-second-region-cannot-confirm', test_recovery_law, args: ['--first', '8202806', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 test_return_law = executable(
   'test_return_law',

@@ -19,6 +19,7 @@
 #include "node/core/home/home.h"
 #include "node/core/replica.h"
 #include "node/core/state/erasure.h"
+#include "node/core/state/expiry_acks.h"
 #include "node/model/event_types.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
@@ -73,6 +74,7 @@ struct run {
     struct sim_history *history;
     uint32_t offered; /* the options that the seed may draw */
     bool suspends;
+    bool is_incomparable; /* only this run had to reject an `expire`, because no peer knew the new incarnation */
     /* A bit for each target on which the law does not hold (docs/anomalies.md, "Suspensions"), now and after each
      * episode. */
     unsigned exempt, *exempt_after;
@@ -250,7 +252,9 @@ static void take_step(struct run *run, uint32_t episode, uint32_t cut_at) {
         const uint64_t written_ms = gs_hlc_ms(run->events[number].clock);
         step->delay_ms = written_ms >= sent_ms + STEP_MS ? written_ms - sent_ms : 0;
     } else if (step->is_applied && !perform(run, step, &run->events[number])) {
-        if (step->kind != SIM_STEP_ROLLBACK && (run->exempt & 1U << step->targets[0]) == 0 &&
+        run->is_incomparable |=
+            step->targets[0] == SIM_EXPIRING && gs_expiry_find_unaware(core_of(run, step->node)) != NULL;
+        if (step->kind != SIM_STEP_ROLLBACK && !run->is_incomparable && (run->exempt & 1U << step->targets[0]) == 0 &&
             !gs_erasure_has(core_of(run, step->node), gs_slice_make(SIM_THING, strlen(SIM_THING)),
                             gs_slice_make("1", 1))) {
             sim_fail(run->world, "step %u is rejected without the suspension", number);
@@ -549,9 +553,9 @@ static void run_pair(uint64_t seed, uint32_t offered, bool renews_once) {
         }
     }
     const struct run *last = &runs[runs[1].world != NULL];
-    const bool is_equal =
-        !last->world->failed && strcmp((char *)runs[0].outcome.bytes, (char *)last->outcome.bytes) == 0;
-    totals.exempt += last->exempt != 0;
+    const bool is_equal = !last->world->failed && (last->is_incomparable || strcmp((char *)runs[0].outcome.bytes,
+                                                                                   (char *)last->outcome.bytes) == 0);
+    totals.exempt += last->exempt != 0 || last->is_incomparable;
     if (!is_equal) {
         totals.failures++;
         printf("seed %llu: %s\n", (unsigned long long)seed,

@@ -471,6 +471,9 @@ int gs_bootstrap_second(struct gs_core *core, struct gs_peer_state *peer, struct
     bootstrap->second_asked = false;
     bootstrap->second_mono_ms = core->mono_ms;
     if (answer->op == GS_COMPARE_END) {
+        /* An erasure that has removed a state of the cut makes further requests useless. */
+        const bool is_hopeless = answer->end == GS_COMPARE_DAMAGED && bootstrap->phase == GS_BOOTSTRAP_CONFIRMING;
+        bootstrap->second_tries += is_hopeless ? GS_BOOTSTRAP_UNANSWERED : 0;
         return 0; /* it has no time for it, or has moved too far on */
     }
     const struct gs_comparison session = {.peer = peer->id, .session = answer->session};
