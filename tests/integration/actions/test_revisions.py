@@ -359,7 +359,8 @@ class Regions(unittest.TestCase):
             revision_of(apply(eu, game))
         cluster.wait_converged()
         cluster.network.cut_all()
-        revision_of(apply(eu, {"late.json": {}, "box.json": {}, "actions/gift.lua": action("")}, "--prune"))
+        wait_for("the partition", lambda: eu.status()["peers"][0]["reach"] == "none")
+        revision_of(apply(eu, {"late.json": {}, "box.json": {}, "actions/gift.lua": action("")}, "--prune", "--force"))
         for number, flags in enumerate((["--prune"], [])):
             revision_of(apply(us, {**game, "actions/a.lua": action(f"return {number}")}, *flags))
         us.call("PUT", "/schema/late", {"closed": True})
