@@ -168,10 +168,10 @@ class Duplicates(unittest.TestCase):
         self.expect_canceled("a/rejected", {"gems": 5})
 
     def test_an_earlier_final_rejection_stays_true(self):
-        self.expect_canceled("a/delayed", {"gems": 5})
         for node in self.cluster:
             node.write("a/delayed", op("require", "/gems", min=5), add(-5), status=422,
                        headers={"Idempotency-Key": "delayed"})
+        self.expect_canceled("a/delayed", {"gems": 5})
 
     def test_an_atomic_batch_is_canceled_whole_or_not_at_all(self):
         self.expect_canceled("a/whole", {"gems": -50}, 3)
