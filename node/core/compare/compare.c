@@ -223,14 +223,15 @@ static int reserve_slots(struct gs_compares *compares) {
     return 0;
 }
 
-/* The version of an evicted aggregate that has not changed since the comparison's cut, or else 0. */
+/* The version of an evicted aggregate that has not changed since the comparison's cut, or else 0. An erased one's leaf
+ * does not show a late write. */
 static uint64_t find_unchanged_version(struct gs_core *core, const struct gs_comparison *comparison, const char *text) {
     const struct gs_slice name = gs_slice_make(text, strlen(text));
     const gs_digest_path path = gs_digest_path_of(comparison->tree.key, name);
     const struct gs_cell *cell = (const struct gs_cell *)gs_table_find(&core->cells.table, name);
     struct gs_digest_leaf then;
     struct gs_digest_leaf now;
-    const bool is_unchanged = cell != NULL && cell->aggregate == NULL && !cell->has_redo_list &&
+    const bool is_unchanged = cell != NULL && cell->aggregate == NULL && !cell->has_redo_list && !cell->erased &&
                               gs_digest_tree_find(&comparison->tree, &path, &then) &&
                               gs_digest_tree_find(gs_digest_flushed_tree(core), &path, &now) &&
                               memcmp(&then.hash, &now.hash, sizeof now.hash) == 0;
