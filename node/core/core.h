@@ -429,6 +429,7 @@ struct gs_catch_up_stats {
     uint32_t awaited_peers;    /* members that have not reported their events yet, and still have time to */
     uint64_t missing_events;   /* that the node must store before it is ready */
     uint64_t abandoned_events; /* that were missing when the transfer stalled and the node stopped waiting */
+    bool has_got_nothing;      /* it ended with an empty log, although a peer has events */
 };
 
 /* Suspensions and this region's fence (node/core/closing/suspension.h and lease.h). */

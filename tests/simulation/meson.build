@@ -190,6 +190,7 @@ test_recovery_law = executable(
   kwargs: unoptimized_test,
 )
 test('simulation-recovery-law', test_recovery_law, args: ['--first', '1', '--seeds', '40'], suite: 'simulation', timeout: 600)
+test('simulation-late-write-to-an-erased-evicted-state', test_recovery_law, args: ['--first', '8500476', '--seeds', '1'], suite: 'simulation', timeout: 60)
 test('simulation-second-region-cannot-confirm', test_recovery_law, args: ['--first', '8202806', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 test_return_law = executable(
@@ -219,6 +220,9 @@ test_expiry_law = executable(
 test('simulation-expiry-law', test_expiry_law, args: ['--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 600)
 test('simulation-lost-deletion-of-an-expired-lobby', test_expiry_law, args: ['--first', '711780', '--seeds', '1'], suite: 'simulation', timeout: 60)
 test('simulation-creation-lifts-an-old-announcement', test_expiry_law, args: ['--first', '8101808', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-empty-region-quarantines-all-events', test_expiry_law, args: ['--first', '8403454', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-new-incarnation-needs-new-acks', test_expiry_law, args: ['--first', '8404530', '--seeds', '1'], suite: 'simulation', timeout: 60)
+test('simulation-snapshot-hides-a-whole-expiry', test_expiry_law, args: ['--first', '8404620', '--seeds', '1'], suite: 'simulation', timeout: 60)
 test('simulation-only-rights-at-the-rewind-point', test_expiry_law, args: ['--first', '1202811', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 test('simulation-failure-scenes', executable(

@@ -394,7 +394,8 @@ static bool may_have_expired(const struct gs_core *core, const struct source *so
         return false;
     }
     const uint64_t known_ms = gs_expiry_list_find(core, cell, false);
-    return known_ms == UINT64_MAX ? mark->is_renewed : known_ms == 0 || known_ms != gs_expiry_upcoming_ms(core, cell);
+    return known_ms == UINT64_MAX ? mark->is_renewed || !has_data(cell)
+                                  : known_ms == 0 || known_ms != gs_expiry_upcoming_ms(core, cell);
 }
 
 static bool is_expiry(const struct gs_event *event) {

@@ -435,7 +435,9 @@ int gs_catch_up_step(struct gs_core *core) {
             return error;
         }
     }
-    *stats = (struct gs_catch_up_stats){.abandoned_events = missing.events};
+    *stats =
+        (struct gs_catch_up_stats){.abandoned_events = missing.events,
+                                   .has_got_nothing = core->origins.applied.count == 0 && catch_up->target.count > 0};
     core->start->doubt = GS_DOUBT_NONE;
     await_import(core);
     const bool may_lack_keys = core->start->is_restored || core->stats.store_went_back ||

@@ -49,17 +49,22 @@ bool gs_expiry_is_owner(const struct gs_core *core, const struct gs_cell *cell, 
 }
 
 const char *gs_expiry_find_unaware(const struct gs_core *core) {
+    const gs_origin *self = &core->origins.self->origin;
     const char *unaware = NULL;
-    if (gs_origin_equal(&core->expiries->acks.acknowledged, &core->origins.self->origin)) {
+    if (gs_origin_equal(&core->expiries->acks.acknowledged, self)) {
         return NULL;
     }
+    /* A catch-up that ended before its first event has shown that members act, but not which. */
+    const bool lacks_all = core->stats.catch_up.has_got_nothing &&
+                           core->origins.applied.count == (gs_vector_seq(&core->origins.applied, self) > 0 ? 1U : 0U);
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         if (!gs_acting_counts(core, trusted)) {
+            unaware = lacks_all && gs_stable_counts(core, trusted) ? trusted->region : unaware;
             continue;
         }
-        if (gs_vector_seq(&gs_acting_origin(core, &trusted->key)->witnessed, &core->origins.self->origin) > 0) {
-            core->expiries->acks.acknowledged = core->origins.self->origin;
+        if (gs_vector_seq(&gs_acting_origin(core, &trusted->key)->witnessed, self) > 0) {
+            core->expiries->acks.acknowledged = *self;
             return NULL;
         }
         unaware = trusted->region;
@@ -133,6 +138,7 @@ static void review_owners(struct gs_core *core) {
 int gs_expiry_acks_refresh(struct gs_core *core) {
     struct gs_expiry_acks *acks = &core->expiries->acks;
     const int error = list_stable(core, &acks->stable);
+    acks->refreshed_as = core->origins.self->origin;
     review_owners(core);
     for (int i = 0; i < 2 && acks->waiting.count > 0 && gs_vector_lacking(&acks->stable, &acks->running) == 0; i++) {
         gs_vector_close(&acks->running);
@@ -145,7 +151,9 @@ int gs_expiry_acks_refresh(struct gs_core *core) {
 
 bool gs_expiry_is_acknowledged(const struct gs_core *core, const struct gs_cell *cell) {
     GS_ASSERT(cell->aggregate != NULL);
-    return gs_stable_includes(&core->expiries->acks.stable, gs_aggregate_context(cell->aggregate));
+    const struct gs_expiry_acks *acks = &core->expiries->acks;
+    return gs_origin_equal(&acks->refreshed_as, &core->origins.self->origin) &&
+           gs_stable_includes(&acks->stable, gs_aggregate_context(cell->aggregate));
 }
 
 const char *gs_expiry_find_awaited(const struct gs_core *core, const struct gs_cell *cell, bool is_reachable) {

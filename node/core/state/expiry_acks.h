@@ -34,6 +34,7 @@ struct gs_expiry_acks {
     struct gs_vector foreign;       /* owned; origins whose expiries another region was last found to own */
     struct gs_vector handovers;     /* owned; the events of drains and closings */
     gs_origin acknowledged;         /* the last origin of this region that an acting member has acknowledged */
+    gs_origin refreshed_as;         /* this region's origin at the last refresh; `stable` holds for no later one */
     uint64_t refresh_mono_ms;       /* when the rounds are next advanced */
     bool have_homes_changed;        /* a type may have got homes since the last refresh */
     bool must_retract;              /* this region's /merging may be set */
