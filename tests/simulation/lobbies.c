@@ -530,10 +530,10 @@ static const char *find_successor_fault(const struct lobby *lobby, const struct 
 static const char *find_final_fault(const struct sim_lobbies *all, const struct lobby *lobby, const struct pair *pair,
                                     const struct story *story) {
     const bool is_renewed = pair->until_ms > all->due_ms;
-    /* A return lists what spends rights, and the writes to a lobby whose expiry was announced. After a snapshot, it
-     * lists those to any lobby whose time may have changed. */
+    /* A return lists what spends rights, and the writes to a lobby whose expiry was announced or completed. After
+     * a snapshot, it lists those to any lobby whose time may have changed. */
     const bool may_be_listed = lobby->spends || (lobby->has_gold && lobby->ending != ONLY_EXPIRES) ||
-                               story->is_announced || all->world->plan.retention_ms > 0;
+                               story->is_announced || story->deletions > 0 || all->world->plan.retention_ms > 0;
     if (pair->view->is_expired) {
         return "is still hidden";
     }

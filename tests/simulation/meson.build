@@ -207,6 +207,7 @@ test_expiry_law = executable(
   kwargs: unoptimized_test,
 )
 test('simulation-expiry-law', test_expiry_law, args: ['--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 600)
+test('simulation-lost-deletion-of-an-expired-lobby', test_expiry_law, args: ['--first', '711780', '--seeds', '1'], suite: 'simulation', timeout: 60)
 test('simulation-only-rights-at-the-rewind-point', test_expiry_law, args: ['--first', '1202811', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 test('simulation-failure-scenes', executable(

@@ -13,6 +13,8 @@
 #include "node/model/ban.h"
 #include "node/model/event_types.h"
 
+#include <globalstate/expiry.h>
+
 #define LOST "the event was lost in a suspension, and "
 
 struct gs_lost_mark *gs_lost_write_find_mark(const struct gs_core *core, const struct gs_event_change *change) {
@@ -69,7 +71,9 @@ int gs_lost_write_add(struct gs_core *core, const struct gs_event *event) {
         if (mark == NULL) {
             return GS_ENOMEM;
         }
-        mark->is_renewed |= gs_expiry_renews(&on->delta);
+        for (const struct gs_change *it = on->delta.changes; it < on->delta.changes + on->delta.count; it++) {
+            mark->is_renewed |= it->path.depth == 1 && gs_slice_is(it->path.names[0], GS_EXPIRY_NAME);
+        }
         if (is_rollback(event) && event->clock > mark->rolled_back) {
             mark->rolled_back = event->clock;
         }

@@ -653,10 +653,10 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
             error = gs_write_prepare_change(core, change, &target, &stamp, &violations, &changes[i].delta, result);
         }
         if (error == 0 && trial == NULL && !write->internal) { /* a trial assumes that other regions respond */
-            if (gs_write_meets_expired(core, write, cells[i]) ||
-                gs_write_comes_too_early(core, cells[i], &changes[i])) {
+            const bool is_hidden = gs_write_meets_expired(core, write, cells[i]);
+            if (is_hidden || gs_write_comes_too_early(core, cells[i], &changes[i])) {
                 GS_ASSERT(result->changes != NULL);
-                result->changes[i].awaits_expiry = changes[i].delta.count > 0;
+                result->changes[i].awaits_expiry = !is_hidden || changes[i].delta.count > 0;
             } else if (spent != NULL) {
                 error = gs_write_check_recreation(core, stored, &changes[i].delta, &result->problem);
             } else if (change->kind != GS_WRITE_BACK && cells[i] != NULL &&
