@@ -568,6 +568,9 @@ void sim_suspensions_finish(struct sim_world *world) {
     const uint64_t end_ms = world->now_ms + SETTLE_MS;
     while (!world->failed && !sim_all_agree(world)) {
         sim_suspensions_pass(world, POLL_MS);
+        if (sim_all_agree(world)) { /* A region that has only just reconnected may still be fenced, with a timer due. */
+            sim_suspensions_pass(world, 1000);
+        }
         if (world->now_ms > end_ms) {
             sim_fail(world, "returned: the nodes do not converge");
         }

@@ -61,6 +61,7 @@ static struct making make(struct sim_world *world, const struct sim_node *node, 
 void sim_note_removed(struct sim_node *node, const struct gs_update *update) {
     for (uint32_t i = 0; i < update->erased_kept_count; i++) {
         gs_write_bin(&node->removed, update->erased_kept[i].bytes, update->erased_kept[i].length);
+        node->disk.safe_keeps = node->disk.keep_count; /* a store that has the removal has all earlier checkpoints */
     }
 }
 
