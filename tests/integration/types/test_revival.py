@@ -411,6 +411,23 @@ class Release08(unittest.TestCase):
         us.write(ended, assign("/host", "bob"))
         self.assertEqual([one.get("deleted") for one in listener.changes()], [None, True, None])
 
+    def test_a_rollback_returns_to_a_schema_that_says_prompt(self):
+        cluster = self.enterContext(Cluster(PROGRAM, REGIONS[:1], start=False, node_type=MixedNode))
+        node, folder = cluster[EU], Path(cluster.directory, "backend")
+        folder.mkdir()
+        old = str(BY_VERSION["0.8.0"].program(Path(os.environ["RELEASES_BUILD"])))
+        target = "--url", f"http://127.0.0.1:{node.http_port}", "--token-file", cluster.token_file
+        for program, schema in (old, {"expiry": "prompt", **SCHEMA}), (PROGRAM, {}):
+            node.program = program
+            node.start()
+            (folder / "match.json").write_text(json.dumps(schema))
+            self.assertEqual(cluster.run("schema", "apply", folder, *target).returncode, 0)
+            node.stop()
+        node.start()
+        done = cluster.run("schema", "rollback", *target)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(node.call("GET", "/schema/match").json["fields"], SCHEMA["fields"])
+
 
 class LongOutage(unittest.TestCase):
     def test_a_hidden_aggregate_survives_eviction_retention_a_restart_and_a_snapshot(self):
