@@ -84,10 +84,10 @@ static void test_events_that_are_accepted(void **state) {
 static void test_flags(void **state) {
     (void)state;
     assert_event(FLAGGED("1"), 0);
-    assert_event(FLAGGED("15"), 0);
+    assert_event(FLAGGED("31"), 0);
     assert_event(FLAGGED("0"), GS_EFORMAT); /* an event without flags has six members */
     assert_event(FLAGGED("2"), GS_EFORMAT);
-    assert_event(FLAGGED("17"), GS_EFORMAT);
+    assert_event(FLAGGED("33"), GS_EFORMAT);
     assert_event(FLAGGED("257"), GS_EFORMAT);
     assert_event(FLAGGED("1,1"), GS_EFORMAT);
 }
