@@ -184,7 +184,11 @@ static bool is_listed(struct sim_world *world, const struct acknowledged *write)
 }
 
 bool sim_was_suspended(const struct sim_world *world, uint32_t node) {
-    const struct gs_closings *closings = world->nodes[0].core->closings;
+    const struct sim_node *running = world->nodes;
+    while (running->core == NULL) {
+        running++;
+    }
+    const struct gs_closings *closings = running->core->closings;
     bool was = false;
     for (uint32_t i = 0; i < closings->suspension_count; i++) {
         const struct gs_suspension *suspension = &closings->suspensions[i];

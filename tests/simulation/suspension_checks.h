@@ -25,6 +25,7 @@ bool sim_alarm_has_fired(struct sim_world *world, uint32_t node, uint32_t reques
 /* Runs the other checks. All nodes must be running and agree, and all timers must have been due. */
 void sim_check_suspensions(struct sim_world *world);
 /* True if the final log shows that a suspension of the node has held. */
+/* At least one node must be running. */
 bool sim_was_suspended(const struct sim_world *world, uint32_t node);
 
 #endif
