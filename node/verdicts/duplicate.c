@@ -41,7 +41,7 @@ static struct gs_rollback_goal make_goal(struct unit unit, const struct gs_event
                                          struct gs_arena *arena) {
     struct gs_rollback_event *ids = gs_arena_alloc(arena, (size_t)(unit.end - unit.first) * sizeof *ids);
     struct gs_rollback_goal goal = {.events = ids, .releases_names = true};
-    for (const struct gs_event *event = unit.first; event < unit.end; event++) {
+    for (const struct gs_event *event = unit.first; event != unit.end; event++) {
         if (gs_repeat_find_change(event, change) != NULL) {
             ids[goal.event_count++] = (struct gs_rollback_event){change->delta.origin, event->seq};
         }
@@ -138,7 +138,7 @@ static int cancel(const struct gs_event_cursor *cursor, struct unit unit, struct
     *write = (struct gs_write){.internal = true, .undivided = true, .changes = changes};
     command->request.write.writes = write;
     command->request.write.count = 1;
-    for (const struct gs_event *event = unit.first; event < unit.end; event++) {
+    for (const struct gs_event *event = unit.first; event != unit.end; event++) {
         ids[count++] = (struct gs_cancelled){.origin = cursor->record->head.origin, .seq = event->seq};
         for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
             const struct gs_rollback_goal goal = make_goal(unit, on, &command->arena);
@@ -171,7 +171,7 @@ static int cancel(const struct gs_event_cursor *cursor, struct unit unit, struct
 /* Returns 0 or a transient error. Sets `*ret_spent` to a change that was spent or must stay, if there is one. */
 static int assess_unit(const struct gs_event_cursor *cursor, struct unit unit, struct gs_problem *refusal,
                        const struct gs_event_change **ret_spent) {
-    for (const struct gs_event *event = unit.first; event < unit.end; event++) {
+    for (const struct gs_event *event = unit.first; event != unit.end; event++) {
         for (uint32_t i = 0; refusal->code == 0 && i < event->change_count; i++) {
             const struct gs_event_change *on = &event->changes[i];
             struct gs_problem problem = {0};

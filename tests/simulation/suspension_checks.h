@@ -24,8 +24,7 @@ void sim_check_fence(struct sim_world *world, uint32_t node, const struct gs_wri
 bool sim_alarm_has_fired(struct sim_world *world, uint32_t node, uint32_t request);
 /* Runs the other checks. All nodes must be running and agree, and all timers must have been due. */
 void sim_check_suspensions(struct sim_world *world);
-/* True if the final log shows that a suspension of the node has held. */
-/* At least one node must be running. */
+/* True if the log of the first running node shows that a suspension of the node has held. */
 bool sim_was_suspended(const struct sim_world *world, uint32_t node);
 
 #endif
