@@ -205,9 +205,10 @@ static int prepare(struct gs_event_cursor *cursor, const struct gs_duplicate *du
         newer->seq > duplicate->seq && newer->seq <= unit.end[-1].seq) {
         unit = (struct unit){0};
     }
-    const struct gs_event_change *spent = unit.first != NULL && refusal->code != 0 ? cursor->event->changes : NULL;
+    const struct gs_event_change *spent = unit.first != unit.end && refusal->code != 0 ? cursor->event->changes : NULL;
     error = assess_unit(cursor, unit, refusal, &spent);
     if (error == 0 && spent != NULL) {
+        GS_ASSERT(unit.first != NULL);
         struct gs_event_cursor at = *cursor;
         at.event = unit.first + (spent->delta.seq - unit.first->seq);
         error = report(&at, (uint32_t)(spent - at.event->changes), refusal, ret_command);
