@@ -15,6 +15,7 @@
 #include <time.h>
 
 enum {
+    AUDIT_WAIT_MS = 3000,
     INDEX_LOOK_MS = 1,
     INDEX_QUERY_MS = 20,    /* between two queries of an index whose own thread reports that it is still behind */
     JOBS_BUSY_MS = 500,     /* after so long without a pause, jobs get no further reader until they have paused */
@@ -424,6 +425,13 @@ void gs_history_set_holds(struct gs_history_pool *pool, uint64_t epoch, struct g
 
 void gs_history_drop_holds(struct gs_history_pool *pool) {
     pool->hold_drops++;
+}
+
+void gs_history_await_audit(struct gs_history_pool *pool) {
+    const uint64_t until_ms = gs_mono_ms() + AUDIT_WAIT_MS;
+    while (pool->unaudited != 0 && gs_mono_ms() < until_ms) {
+        (void)nanosleep(&(struct timespec){.tv_nsec = 5000000}, NULL);
+    }
 }
 
 void gs_history_hold_unaudited(struct gs_history_pool *pool, gs_hlc clock) {

@@ -83,6 +83,8 @@ void gs_history_set_holds(struct gs_history_pool *pool, uint64_t epoch, struct g
 void gs_history_drop_holds(struct gs_history_pool *pool);
 /* Retention keeps the events from this timestamp on, because they may lack audit entries. 0 ends that. */
 void gs_history_hold_unaudited(struct gs_history_pool *pool, gs_hlc clock);
+/* Blocks until no event lacks its audit entry, but at most for three seconds. Call it before the log is cut. */
+void gs_history_await_audit(struct gs_history_pool *pool);
 void gs_history_limit_truncation(struct gs_history_pool *pool, struct gs_truncation *truncation);
 
 /* A borrower has met damage (GS_ECORRUPT). */

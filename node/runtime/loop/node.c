@@ -342,6 +342,9 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     bool reload = update.reload;
     bool halt = update.halt;
     const struct gs_invariant *broken = update.broken;
+    if (update.set_aside || update.has_cut) {
+        gs_history_await_audit(gs_gateway_history(node->gateway));
+    }
     if (update.set_aside) {
         gs_recovery_record(&node->recovery, GS_ON_LEFT_BEHIND);
     }
