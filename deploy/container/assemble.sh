@@ -46,7 +46,8 @@ copy_programs() {
 
 copy_libraries() {
     local needed file
-    needed=$(ldd "$program" "${copied[@]}")
+    # The image's loader searches only Debian's directories, so other copies of a library must not be chosen.
+    needed=$(LD_LIBRARY_PATH=/lib/$(gcc -print-multiarch) ldd "$program" "${copied[@]}")
     if grep 'not found' <<<"$needed" >&2; then return 1; fi
     while read -r file; do
         copy "$file" "$file"

@@ -97,7 +97,7 @@ class Image(Case):
             self.assertTrue(any(f"{source}/".startswith(f"{allowed}/") for allowed in context), source)
             (copy / source).parent.mkdir(parents=True, exist_ok=True)
             tool("cp", "-R", str(ROOT / source), str(copy / source))
-        tool("meson", "setup", "-Dtests=false", str(copy / "build"), str(copy))
+        tool("meson", "setup", "-Dtests=false", str(copy / "build"), str(copy), CC="clang-22")
 
     def test_packages_are_listed(self):
         """Each package with a file in the image is one that the Containerfile installs, or a library."""
