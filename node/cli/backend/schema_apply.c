@@ -294,7 +294,11 @@ static void warn_of_files(struct gs_schema_session *session, const struct gs_sch
     for (uint32_t i = 0; i < folder->traps.count; i++) {
         gs_print_to(stderr, "warning: %s\n", folder->traps.texts[i]);
     }
+    for (uint32_t i = 0; i < folder->errors.count; i++) {
+        gs_print_to(stderr, "error: %s\n", folder->errors.texts[i]);
+    }
     session->warning_count += folder->warnings.count + folder->traps.count;
+    session->error_count += folder->errors.count;
 }
 
 /* An action whose file was removed stays callable, which is easy to overlook. */
@@ -352,11 +356,15 @@ static int store_shard(struct gs_schema_session *session, const struct gs_deploy
     return 0;
 }
 
-/* Prints the warnings of a folder, or of nothing for a rollback. With --strict, they come before any change. */
+/* Prints the diagnostics of a folder, or of nothing for a rollback. Fails if they prevent the deployment. */
 static int warn(struct gs_schema_session *session, const struct gs_schema_folder *folder) {
     if (folder != NULL) {
         warn_of_files(session, folder);
         warn_of_leftovers(session, folder);
+    }
+    if (session->error_count > 0) {
+        return gs_cli_fail("schema", "nothing was stored, because of %u error%s", (unsigned)session->error_count,
+                           session->error_count == 1 ? "" : "s");
     }
     return session->is_strict && session->warning_count > 0
                ? gs_cli_fail("schema", "nothing was stored, because --strict allows no warnings")
@@ -372,19 +380,26 @@ static int fail_unchanged(const struct gs_shards *shards) {
 }
 
 /* `folder` is NULL for a rollback. */
-static int deploy(struct gs_schema_session *session, const struct gs_schema_folder *folder, struct target *targets) {
+static int deploy(struct gs_schema_session *session, struct gs_schema_folder *folder, struct target *targets) {
     struct gs_shards *shards = &session->shards;
     while (next_shard(session)) {
         gs_shards_record(shards, plan_shard(session, &targets[shards->current.index]));
     }
-    int status = shards->failed != 0 ? fail_unchanged(shards) : session->is_strict ? warn(session, folder) : 0;
+    if (folder != NULL && gs_schema_lint(session->client.directory,
+                                         session->prunes ? NULL : &session->lists[shards->first], folder) != 0) {
+        return gs_cli_fail("schema", "out of memory");
+    }
+    const bool may_stop =
+        session->is_strict || session->error_count > 0 || (folder != NULL && folder->errors.count > 0);
+    int status = may_stop ? warn(session, folder) : 0;
+    status = shards->failed != 0 ? fail_unchanged(shards) : status;
     while (status == 0 && next_shard(session)) {
         gs_shards_record(shards, store_shard(session, &targets[shards->current.index].deployment));
     }
     status = status != 0 ? status
                          : gs_shards_finish(shards, folder != NULL ? GS_SHARDS_REPEAT
                                                                    : "name the revision, and run the command again");
-    if (!session->is_strict) {
+    if (!may_stop) { /* advice is easier to see at the end */
         (void)warn(session, folder);
     }
     if (status == 0 && gs_shards_are_several(shards)) { /* what has no file only causes warnings */
@@ -492,8 +507,6 @@ int gs_schema_apply(struct gs_schema_session *session) {
         status = warn(session, &folder);
         status = status != 0 || !session->prunes ? status : gs_cli_fail("schema", "--prune refuses an empty directory");
         suggest_subdirectory(directory);
-    } else if (status == 0 && gs_schema_lint(directory, &folder) != 0) {
-        status = gs_cli_fail("schema", "out of memory");
     } else if (status == 0) {
         status = gs_shards_select_all(&session->shards);
         status = status != 0 ? status : deploy(session, &folder, targets);

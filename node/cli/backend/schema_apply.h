@@ -1,7 +1,7 @@
 /* `globalstate schema apply`, `rollback` and `history`. The functions print their results, and return the exit status.
  *
- * A deployment validates every changed file with a dry run, in every shard, before it switches the first shard. With
- * `is_strict`, any warning prevents all changes. */
+ * A deployment validates every changed file with a dry run, in every shard, before it switches the first shard. An
+ * error prevents all changes, and so does advice with `is_strict`. A rollback has no errors of this kind. */
 #ifndef GS_NODE_CLI_BACKEND_SCHEMA_APPLY_H
 #define GS_NODE_CLI_BACKEND_SCHEMA_APPLY_H
 
@@ -15,7 +15,7 @@ struct gs_schema_session {
     bool accepts_changed_types; /* of the columns of tables */
     struct gs_shards shards;
 
-    uint32_t warning_count;
+    uint32_t error_count, warning_count;          /* of the diagnostics that were printed */
     bool lacks_actions;                           /* the token may not read them */
     struct gs_schema_folder lists[GS_SHARDS_MAX]; /* what each shard has stored */
 };

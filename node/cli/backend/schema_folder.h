@@ -81,7 +81,8 @@ struct gs_schema_folder {
     struct gs_schema_messages warnings; /* a sentence for each source that is unused or ambiguous */
     struct gs_schema_messages ignored;  /* the paths of files that are no sources, such as README.md */
     struct gs_schema_messages notes;    /* how the files and cells in data/ were interpreted */
-    struct gs_schema_messages traps;    /* see schema_lint.h */
+    struct gs_schema_messages traps;    /* advice about a line of a file, on which --strict fails */
+    struct gs_schema_messages errors;   /* mistakes that give a wrong result; each one stops the deployment */
 };
 
 /* Reads `directory` into `folder`, which must be closed even after an error. Returns 0, GS_EIO, GS_ETOOBIG, GS_ENOMEM,

@@ -12,21 +12,18 @@
 #include <string.h>
 #include <strings.h>
 
-/* Beyond this, a factor of 10,000 makes a 64-bit integer wrap around. */
-static const double bound_max = 1e15;
-
 struct linter {
     const char *directory;
     struct gs_schema_folder *folder;
+    const struct gs_schema_folder *kept;
     struct gs_scripts *scripts;
     struct gs_lint_cache cache;
     struct gs_lint_catalog catalog;
     struct gs_arena arena; /* of the current file */
 };
 
-static bool has_action(const void *context, struct gs_slice name) {
-    const struct gs_schema_folder *folder = context;
-    for (uint32_t i = 0; i < folder->count; i++) {
+static bool lists_action(const struct gs_schema_folder *folder, struct gs_slice name) {
+    for (uint32_t i = 0; folder != NULL && i < folder->count; i++) {
         if (folder->files[i].kind == GS_FILE_ACTION && gs_slice_is(name, folder->files[i].name)) {
             return true;
         }
@@ -34,12 +31,20 @@ static bool has_action(const void *context, struct gs_slice name) {
     return false;
 }
 
-/* A member of a nested map, such as "stats.attack", may be in the column "stats". */
+static bool has_action(const void *context, struct gs_slice name) {
+    const struct linter *linter = context;
+    return lists_action(linter->folder, name) || lists_action(linter->kept, name);
+}
+
+/* A member of a nested map, such as "stats.attack", may be in the column "stats". The columns of a table without a file
+ * or without rows are unknown. */
 static bool has_column(const void *context, struct gs_slice name, struct gs_slice column) {
-    const struct gs_schema_folder *folder = context;
+    const struct linter *linter = context;
+    const struct gs_schema_folder *folder = linter->folder;
     for (uint32_t i = 0; i < folder->table_count; i++) {
         const struct gs_schema_table *table = &folder->tables[i];
-        bool has = column.length == 0 || gs_slice_is(column, "*") || table->error != NULL;
+        bool has = column.length == 0 || gs_slice_is(column, "*") || table->error != NULL ||
+                   gs_items_of(table->columns).left == 0;
         if (!gs_slice_is(name, table->name)) {
             continue;
         }
@@ -50,7 +55,9 @@ static bool has_column(const void *context, struct gs_slice name, struct gs_slic
         }
         return has;
     }
-    return false;
+    char text[NAME_MAX + 1];
+    (void)snprintf(text, sizeof text, "%.*s", (int)name.length, (const char *)name.bytes);
+    return linter->kept != NULL && gs_schema_folder_find_table(linter->kept, text) != NULL;
 }
 
 /* A type needs no schema, so this must not match two deliberate names. Those tend to be short (chat, cheat), or to
@@ -75,7 +82,7 @@ static bool is_misspelling(const char *a, const char *b) {
 }
 
 static const char *correct_type(const void *context, struct gs_slice name) {
-    const struct gs_schema_folder *folder = context;
+    const struct gs_schema_folder *folder = ((const struct linter *)context)->folder;
     const char *similar = NULL;
     char text[NAME_MAX + 1];
     (void)snprintf(text, sizeof text, "%.*s", (int)name.length, (const char *)name.bytes);
@@ -94,21 +101,21 @@ static double magnitude_of(struct gs_slice number) {
     gs_reader_init(&reader, number.bytes, number.length);
     const double value =
         gs_value_kind(number) == GS_KIND_DOUBLE ? gs_read_double(&reader) : (double)gs_read_int(&reader);
-    return reader.error != 0 ? bound_max : value < 0 ? -value : value;
+    return reader.error != 0 ? GS_LINT_BOUND_MAX : value < 0 ? -value : value;
 }
 
-/* Returns 0 unless the argument is a number with narrow bounds. */
+/* Returns 0 unless the argument is a number with bounds. */
 static double range_of(const struct gs_schema_field *rule) {
     if (rule->min.length == 0 || rule->max.length == 0) {
         return 0;
     }
     const double low = magnitude_of(rule->min);
     const double high = magnitude_of(rule->max);
-    return low >= bound_max || high >= bound_max ? 0 : low > high ? low : high;
+    return low > high ? low : high;
 }
 
 /* Returns what is unsafe about an argument that players pass, or NULL. */
-static const char *find_trap(const struct gs_declaration *declaration, const struct gs_lint_argument *use) {
+static const char *find_mistake(const struct gs_declaration *declaration, const struct gs_lint_argument *use) {
     const struct gs_schema_field *rule = &declaration->rule;
     if (declaration->kinds != 0) {
         return declaration->is_closed || declaration->items != NULL || use->is_inspected
@@ -129,21 +136,20 @@ static const char *find_trap(const struct gs_declaration *declaration, const str
                    ? "has no \"min\" and no \"max\", so a player can pass a negative number, or one that wraps around"
                    : "has no \"max\", so a player can pass a number that wraps around in a product";
     }
-    if (rule->min.length == 0) {
-        return "has no \"min\", so a player can pass a negative number";
-    }
-    return magnitude_of(rule->min) >= bound_max || magnitude_of(rule->max) >= bound_max
-               ? "has such a wide range that a product can wrap around; narrow \"min\" and \"max\""
-               : NULL;
+    return rule->min.length == 0 ? "has no \"min\", so a player can pass a negative number" : NULL;
 }
 
 /* `pointer` locates the declaration in the file at `path`. */
 static int lint_declaration(struct gs_schema_folder *folder, const char *path, struct gs_buffer *pointer,
                             const struct gs_declaration *declaration, const struct gs_lint_argument *use) {
-    const char *trap = find_trap(declaration, use);
+    const char *mistake = find_mistake(declaration, use);
+    const char *trap = mistake == NULL && use->magnitude >= GS_LINT_BOUND_MAX /* an id may need such a range */
+                           ? "has such a wide range that a product can wrap around; narrow \"min\" and \"max\""
+                           : mistake;
     const size_t length = pointer->length;
     int error = trap == NULL ? 0
-                             : gs_schema_folder_say(folder, &folder->traps, "%s:%lu: the argument %.*s %s", path,
+                             : gs_schema_folder_say(folder, mistake != NULL ? &folder->errors : &folder->traps,
+                                                    "%s:%lu: the argument %.*s %s", path,
                                                     gs_schema_locate_member(path, gs_contents_of(pointer)),
                                                     (int)use->path.length, (const char *)use->path.bytes, trap);
     for (uint32_t i = 0; i <= declaration->count && error == 0; i++) {
@@ -167,7 +173,7 @@ static int lint_declarations(struct linter *linter, const struct gs_schema_file 
         return 0;
     }
     if (root->kinds == 0 && lint->uses_arguments) {
-        return gs_schema_folder_say(folder, &folder->traps,
+        return gs_schema_folder_say(folder, &folder->errors,
                                     "%s:%lu: the action uses its arguments but has no \"args\", so a player can pass "
                                     "anything; declare each argument, with \"min\" and \"max\" for a number",
                                     path, gs_schema_locate_member(path, gs_characters_of("/players")));
@@ -227,7 +233,7 @@ static int lint_source(struct linter *linter, const struct gs_schema_file *file,
                                   is_library ? finding->library : gs_characters_of(file->name),
                                   file->has_inline_check ? ".json" : ".lua", path, NULL) == 0) {
             error =
-                gs_schema_folder_say(folder, &folder->traps, "%s%s%d: %s", path,
+                gs_schema_folder_say(folder, finding->is_error ? &folder->errors : &folder->traps, "%s%s%d: %s", path,
                                      file->has_inline_check ? ", /check, line " : ":", finding->line, finding->text);
         }
     }
@@ -253,14 +259,16 @@ static int lint_action(struct linter *linter, const struct gs_schema_file *file)
                            .has_action = has_action,
                            .correct_type = correct_type,
                            .has_column = has_column,
-                           .context = linter->folder};
+                           .context = linter};
     error = describe(&action.arguments, action.players, &linter->arena, &lint.arguments);
     error = error != 0 ? error : lint_source(linter, file, &lint);
-    return error != 0 || !action.players ? error : lint_declarations(linter, file, &action.arguments, &lint);
+    return error != 0 || !action.players || lint.accepts_arguments
+               ? error
+               : lint_declarations(linter, file, &action.arguments, &lint);
 }
 
-int gs_schema_lint(const char *directory, struct gs_schema_folder *folder) {
-    struct linter linter = {.directory = directory, .folder = folder};
+int gs_schema_lint(const char *directory, const struct gs_schema_folder *kept, struct gs_schema_folder *folder) {
+    struct linter linter = {.directory = directory, .folder = folder, .kept = kept};
     int error = gs_scripts_open(NULL, &linter.scripts);
     error = error != 0 ? error : gs_schema_catalog_make(folder, &linter.cache.arena, &linter.catalog);
     for (uint32_t i = 0; i < folder->count && error == 0; i++) {

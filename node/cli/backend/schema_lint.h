@@ -1,11 +1,13 @@
-/* Finds the traps in a schema directory: mistakes that a node accepts, but that fail a call or let a player cheat. */
+/* Analyzes the code and the declarations of a backend (node/script/analysis/lint.h), for mistakes that fail a call,
+ * give a wrong result or let a player cheat. */
 #ifndef GS_NODE_CLI_BACKEND_SCHEMA_LINT_H
 #define GS_NODE_CLI_BACKEND_SCHEMA_LINT_H
 
 #include "node/cli/backend/schema_folder.h"
 
-/* Fills `folder->traps` for the files that were read from `directory`. Invalid definitions are skipped, because the
- * node reports them. Returns 0 or GS_ENOMEM. */
-int gs_schema_lint(const char *directory, struct gs_schema_folder *folder);
+/* Adds to the `errors` and `traps` of the files that were read from `directory`. The code may also name the actions and
+ * tables in `kept`, which may be NULL. Invalid definitions are skipped, because the node reports them. Returns 0 or
+ * GS_ENOMEM. */
+int gs_schema_lint(const char *directory, const struct gs_schema_folder *kept, struct gs_schema_folder *folder);
 
 #endif

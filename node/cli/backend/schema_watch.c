@@ -223,8 +223,12 @@ static enum gs_schema_load load(struct gs_schema_watch *watch, struct gs_folder_
         (void)report(watch, problem.detail);
     } else if (error != 0 || !is_same(stamp, gs_schema_folder_stamp(client.directory))) {
         result = GS_SCHEMAS_LOADING;
-    } else if (client.http == NULL || gs_schema_lint(client.directory, &folder) != 0) {
+    } else if (client.http == NULL || gs_schema_lint(client.directory, NULL, &folder) != 0) {
         (void)report(watch, "out of memory");
+    } else if (folder.errors.count > 0) {
+        for (uint32_t i = 0; i < folder.errors.count; i++) {
+            (void)report(watch, folder.errors.texts[i]);
+        }
     } else {
         log_warnings(&folder.warnings);
         log_warnings(&folder.notes);

@@ -51,7 +51,7 @@ void gs_facts_add_finding(struct gs_facts *facts, struct gs_lint_finding finding
     lint->findings[lint->finding_count++] = finding;
 }
 
-uint32_t gs_facts_report(struct gs_facts *facts, int line, const char *format, ...) {
+uint32_t gs_facts_say(struct gs_facts *facts, bool is_error, int line, const char *format, ...) {
     char text[GS_PROBLEM_DETAIL_MAX];
     if (!facts->reports || gs_token_accepts_warnings(facts->source, *facts->token, line)) {
         return 0;
@@ -61,7 +61,7 @@ uint32_t gs_facts_report(struct gs_facts *facts, int line, const char *format, .
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     const char *copy = gs_room_need(facts->lua, gs_arena_copy(facts->arena, text, strlen(text) + 1));
-    gs_facts_add_finding(facts, (struct gs_lint_finding){facts->library, line, copy});
+    gs_facts_add_finding(facts, (struct gs_lint_finding){facts->library, line, copy, is_error});
     return facts->lint->finding_count;
 }
 

@@ -30,9 +30,11 @@ struct gs_facts {
 void gs_facts_grow(const struct gs_facts *facts, void *array, uint32_t count, uint32_t *capacity, size_t size);
 
 void gs_facts_add_finding(struct gs_facts *facts, struct gs_lint_finding finding);
-/* Returns the new finding's index plus 1, or 0 in the first pass and for a line that accepts warnings. */
-__attribute__((format(printf, 3, 4))) uint32_t gs_facts_report(struct gs_facts *facts, int line, const char *format,
-                                                               ...);
+/* Returns the new finding's index plus 1, or 0 in the first pass and for a line that accepts its findings. */
+[[gnu::format(printf, 4, 5)]] uint32_t gs_facts_say(struct gs_facts *facts, bool is_error, int line, const char *format,
+                                                    ...);
+#define gs_facts_report(facts, ...) gs_facts_say(facts, false, __VA_ARGS__) /* advice */
+#define gs_facts_refuse(facts, ...) gs_facts_say(facts, true, __VA_ARGS__)  /* an error */
 
 /* `table` is "_G" for a global and empty if it is not known. The name "*" is computed. */
 void gs_facts_define(struct gs_facts *facts, struct gs_slice table, struct gs_slice name);

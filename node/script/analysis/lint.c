@@ -18,8 +18,8 @@ static const double integer_limit = 0x1p63;
 static const double delay_max_ms = 1e11;  /* three years */
 static const double assumed_factor = 1e6; /* stands for all unknown factors of a product, such as a price */
 
-/* Reports a mistake, and yields the value of the expression that has it. */
-#define MISTAKE(parser, ...) ((struct value){.finding = gs_facts_report((parser)->facts, __VA_ARGS__)})
+/* Reports an error, and yields the value of the expression that has it. */
+#define MISTAKE(parser, ...) ((struct value){.finding = gs_facts_refuse((parser)->facts, __VA_ARGS__)})
 
 enum kind {
     UNKNOWN,
@@ -271,14 +271,17 @@ static struct value read_member(struct parser *parser, struct value table, struc
         return (struct value){0};
     }
     /* A library's data may be optional, but a function that the code calls is not. */
-    if (table.kind == LIBRARY && !is_at_call(parser) &&
-        gs_facts_ask(parser->facts, GS_FACT_IS_MISSPELLED, table.name, name) == 0) {
-        return (struct value){0};
+    if (table.kind == LIBRARY && !is_at_call(parser)) {
+        const bool is_misspelled = gs_facts_ask(parser->facts, GS_FACT_IS_MISSPELLED, table.name, name) != 0;
+        return (struct value){.finding = is_misspelled ? gs_facts_report(parser->facts, line,
+                                                                         "the library %.*s has no member %.*s",
+                                                                         TEXT(table.name), TEXT(name))
+                                                       : 0};
     }
-    return table.kind == LIBRARY ? MISTAKE(parser, line, "the library %.*s has no %s %.*s", TEXT(table.name),
-                                           is_at_call(parser) ? "function" : "member", TEXT(name))
-                                 : MISTAKE(parser, line, "%.*s.%.*s does not exist%s", TEXT(table.name), TEXT(name),
-                                           is_context ? "" : advise(parser, "field", name).text);
+    return table.kind == LIBRARY
+               ? MISTAKE(parser, line, "the library %.*s has no function %.*s", TEXT(table.name), TEXT(name))
+               : MISTAKE(parser, line, "%.*s.%.*s does not exist%s", TEXT(table.name), TEXT(name),
+                         is_context ? "" : advise(parser, "field", name).text);
 }
 
 static void read_function(struct parser *parser, bool is_method, struct gs_shape function) {
@@ -286,7 +289,11 @@ static void read_function(struct parser *parser, bool is_method, struct gs_shape
     const bool is_check = parser->defines_check;
     const uint32_t outer_count = parser->local_count;
     const bool is_run = parser->defines_run;
-    parser->has_seen_run = parser->has_seen_run || is_run;
+    if (is_run) {
+        parser->has_seen_run = true;
+        parser->lint->accepts_arguments =
+            gs_token_accepts_warnings(parser->facts->source, parser->token, parser->token.line);
+    }
     parser->defines_run = parser->defines_check = false;
     parser->facts->pass = is_run ? NULL : parser->facts->pass; /* the rest depends on the action's arguments */
     if (is_method) {
@@ -365,7 +372,7 @@ static struct value pass(struct parser *parser, struct value function, unsigned 
     const bool is_named = value.kind == STRING && value.name.length > 0;
     if (function.kind == SCHEDULE && position == TIMER_ACTION_POSITION && is_named &&
         !lint->has_action(lint->context, value.name)) {
-        gs_facts_report(parser->facts, line, "the timer runs the action %.*s, which has no file", TEXT(value.name));
+        gs_facts_refuse(parser->facts, line, "the timer runs the action %.*s, which has no file", TEXT(value.name));
     }
     const bool is_type = (function.kind == TAKES_TYPE || function.kind == SCHEDULE) && position == 1 && is_named;
     const char *similar = is_type ? lint->correct_type(lint->context, value.name) : NULL;
@@ -376,18 +383,18 @@ static struct value pass(struct parser *parser, struct value function, unsigned 
     }
     if (function.kind == TAKES_TABLE && position == 1 && is_named &&
         !lint->has_column(lint->context, value.name, (struct gs_slice){0})) {
-        gs_facts_report(parser->facts, line, "the table %.*s has no file in data/", TEXT(value.name));
+        gs_facts_refuse(parser->facts, line, "the table %.*s has no file in data/", TEXT(value.name));
     }
     if (function.kind == TAKES_TABLE && position == 2 && is_named &&
         lint->has_column(lint->context, function.name, (struct gs_slice){0}) &&
         !lint->has_column(lint->context, function.name, value.name)) {
-        gs_facts_report(parser->facts, line, "the table %.*s has no column %.*s", TEXT(function.name),
+        gs_facts_refuse(parser->facts, line, "the table %.*s has no column %.*s", TEXT(function.name),
                         TEXT(value.name));
     }
     const bool is_constant = value.kind == INTEGER && value.argument == NULL && !value.has_unknown_factor;
     if (function.kind == SCHEDULE && position == TIMER_TIME_POSITION && is_constant && value.magnitude > 0 &&
         value.magnitude < delay_max_ms) {
-        gs_facts_report(parser->facts, line, "the timer's time is a delay; add ctx.now");
+        gs_facts_refuse(parser->facts, line, "the timer's time is a delay; add ctx.now");
     }
     if (function.kind == BUILT_IN && gs_token_is_any(function.name, "type pairs ipairs next table")) {
         inspect(value);
@@ -405,7 +412,7 @@ static void check_surplus(struct parser *parser, struct value function, unsigned
     if (function.arity > 0 && position == function.arity + 1) {
         gs_facts_report(parser->facts, line, "ctx.%.*s has no use for argument %u", TEXT(function.function), position);
     } else if (gs_slice_is(function.function, "change") && position == function.arity && value.kind == STRING) {
-        gs_facts_report(parser->facts, line, "ctx.change ignores argument %u, because it is not {once = NAME}",
+        gs_facts_refuse(parser->facts, line, "ctx.change ignores argument %u, because it is not {once = NAME}",
                         position);
     }
 }
@@ -561,9 +568,11 @@ static struct value calculate(struct parser *parser, struct gs_token sign, struc
     result.has_unknown_factor = a.has_unknown_factor || b.has_unknown_factor || (multiplies && !are_known);
     if (result.argument != NULL &&
         result.magnitude * (result.has_unknown_factor ? assumed_factor : 1) >= integer_limit) {
-        return MISTAKE(parser, sign.line,
-                       "this product can wrap around; narrow \"min\" and \"max\" of the argument %.*s",
-                       TEXT(result.argument->path));
+        const bool is_certain = result.magnitude >= (result.has_unknown_factor ? GS_LINT_BOUND_MAX : integer_limit);
+        gs_facts_say(parser->facts, is_certain, sign.line,
+                     "this product can wrap around; narrow \"min\" and \"max\" of the argument %.*s",
+                     TEXT(result.argument->path));
+        return (struct value){0};
     }
     return result;
 }
@@ -765,13 +774,15 @@ int gs_script_lint(struct gs_scripts *scripts, struct gs_lint *lint, struct gs_a
     struct gs_facts facts = {
         .lua = scripts->lua, .lint = lint, .arena = arena, .library = NAME(""), .source = lint->source};
     struct parser parser = {.facts = &facts, .lint = lint};
+    const bool accepts_first_line = gs_token_accepts_warnings(lint->source, (struct gs_token){0}, 1);
+    lint->accepts_arguments = accepts_first_line;
     facts.token = &parser.token;
     gs_room_restore(scripts, &script->image);
     lua_pushcfunction(scripts->lua, analyze);
     lua_pushlightuserdata(scripts->lua, &parser);
     const bool has_stopped = lua_pcall(scripts->lua, 1, 0, 0) != LUA_OK || scripts->full; /* The findings remain. */
-    lint->is_incomplete = (lint->is_incomplete || has_stopped || facts.shape_work > GS_SHAPE_WORK_MAX) &&
-                          !gs_token_accepts_warnings(lint->source, (struct gs_token){0}, 1);
+    lint->is_incomplete =
+        (lint->is_incomplete || has_stopped || facts.shape_work > GS_SHAPE_WORK_MAX) && !accepts_first_line;
     error = scripts->error == GS_ENOMEM ? GS_ENOMEM : 0;
     gs_script_free(script);
     uint32_t count = 0;

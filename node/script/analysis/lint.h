@@ -9,6 +9,9 @@
 #include "node/script/action.h"
 #include "node/script/analysis/lint_catalog.h"
 
+/* Beyond this, a factor of 10,000 makes a 64-bit integer wrap around. */
+#define GS_LINT_BOUND_MAX 1e15
+
 struct gs_lint_argument {
     struct gs_slice name;
     struct gs_slice path; /* for messages, such as "players[].kills" */
@@ -26,6 +29,7 @@ struct gs_lint_finding {
     struct gs_slice library; /* empty for the source itself */
     int line;
     const char *text; /* a sentence without its period */
+    bool is_error;    /* the result is wrong, so the deployment stops; any other finding is advice */
 };
 
 /* The analyses of libraries, for further actions that load them. Zero-initialize it, and close its arena. All of its
@@ -53,6 +57,7 @@ struct gs_lint {
     struct gs_slice checked_type;          /* the type of a check */
     /* The outputs: */
     bool uses_arguments;
+    bool accepts_arguments;           /* the line that defines `run`, or else the first one, accepts its findings */
     bool is_incomplete;               /* the analysis has reached a limit, and the first line does not accept that */
     struct gs_lint_finding *findings; /* valid as long as the arena and the cache */
     uint32_t finding_count;

@@ -97,7 +97,7 @@ void gs_lint_keys_check_equality(struct gs_facts *facts, struct gs_shape a, stru
     const bool is_first = a.kind == GS_SHAPE_NAME || a.kind == GS_SHAPE_MEMBER;
     const enum gs_shape_kind kind = is_first ? a.kind : b.kind;
     if ((kind == GS_SHAPE_NAME || kind == GS_SHAPE_MEMBER) && type_of(facts, is_first ? b : a) == GS_LINT_NUMBER) {
-        gs_facts_report(facts, line,
+        gs_facts_refuse(facts, line,
                         kind == GS_SHAPE_MEMBER
                             ? "a leaderboard's member is a string, which never equals a number; use tostring"
                             : "the key from pairs is a string, which never equals a number; declare "

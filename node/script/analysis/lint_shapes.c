@@ -48,7 +48,7 @@ static void report_missing(struct gs_facts *facts, struct gs_shape place, int li
         const size_t length = strlen(text);
         (void)snprintf(text + length, sizeof text - length, "%s%.*s", !is_row ? "/" : i > 0 ? "." : "", TEXT(name));
     }
-    gs_facts_report(facts, line, "%s", text);
+    gs_facts_refuse(facts, line, "%s", text);
 }
 
 /* The fields that the code unsets, and the maps whose entries it tests, are members of tables that no code can name. */
@@ -87,7 +87,7 @@ static void check_roster(struct gs_facts *facts, struct gs_shape place, bool is_
     const uint32_t depth = catalog != NULL ? catalog->find_roster(catalog->context, place.name, &path) : 0;
     if (depth > 0 && (place.depth > depth + (is_set ? 1 : 0) ||
                       (is_set && gs_facts_is_defined(facts, TESTED_MAPS, place.names[depth - 1])))) {
-        gs_facts_report(facts, line,
+        gs_facts_refuse(facts, line,
                         "this write can undo a concurrent removal from %s/%.*s, which grants access to %.*s; write a "
                         "separate field, or give a durable type \"writes\":\"home\"",
                         depth > 1 ? "..." : "", TEXT(place.names[depth - 1]), TEXT(place.name));
@@ -249,7 +249,7 @@ struct gs_shape gs_shape_member(struct gs_facts *facts, struct gs_shape shape, s
     }
     if (shape.kind == GS_SHAPE_TABLE && is_indexed && name.length > 0 && catalog != NULL &&
         catalog->lacks_row(catalog->context, shape.name, name)) {
-        gs_facts_report(facts, line, "the table %.*s has no row %.*s", TEXT(shape.name), TEXT(name));
+        gs_facts_refuse(facts, line, "the table %.*s has no row %.*s", TEXT(shape.name), TEXT(name));
     }
     return (struct gs_shape){.kind = GS_SHAPE_ROW, .name = shape.name};
 }

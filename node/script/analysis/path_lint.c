@@ -76,7 +76,7 @@ static void report(struct analysis *analysis, uint32_t at, const char *text) {
     const struct gs_outline_token *each = &analysis->code.tokens[at];
     if (add_mark(analysis, at, IS_REPORTED) && !is_accepted(analysis, at)) {
         gs_facts_add_finding(analysis->code.facts,
-                             (struct gs_lint_finding){each->source->library, each->token.line, text});
+                             (struct gs_lint_finding){each->source->library, each->token.line, text, false});
     }
 }
 
