@@ -41,6 +41,7 @@ globalstate_exe = executable(
     'development.c',
     'drain.c',
     'erase.c',
+    'erase_subject.c',
     'events.c',
     'export.c',
     'files.c',
