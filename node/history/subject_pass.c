@@ -8,6 +8,7 @@
 #include "node/store/log_subjects.h"
 #include "node/store/note_place.h"
 #include "node/store/notes.h"
+#include "node/store/subject_removal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -209,6 +210,12 @@ static int check_index(struct gs_subject_pass *pass, struct gs_store *store) {
     return error;
 }
 
+static void report(const struct gs_subject_pass *pass, uint32_t first) {
+    for (const struct gs_pass_subject *each = pass->subjects + first; each < pass->subjects + pass->count; each++) {
+        gs_erased_report_removal(pass->erased, each->id, (struct gs_subject_removal){.cutoff = each->cutoff});
+    }
+}
+
 static int begin(struct gs_subject_pass *pass, struct gs_store *store) {
     int error = store->stored == 0 ? GS_EBUSY : read_note(pass, store);
     pass->pending = 0;
@@ -219,6 +226,7 @@ static int begin(struct gs_subject_pass *pass, struct gs_store *store) {
             pass->subjects[pass->pending++] = subject;
         }
     }
+    report(pass, pass->pending);
     error = error == 0 && pass->pending > 0 ? check_index(pass, store) : error;
     pass->stored = pass->pending <= STORE_SUBJECTS_MAX ? store->stored : 0;
     pass->end = error == 0 ? store->stored : 0;
@@ -351,6 +359,7 @@ int gs_subject_pass_step(struct gs_subject_pass *pass, struct gs_store *store, b
     int error = pass->end == 0 && store->methods->inspect != NULL ? begin(pass, store) : 0;
     if (error != 0 || pass->pending == 0) {
         pass->is_active = error != 0;
+        report(pass, error == 0 ? 0 : pass->count);
         return error;
     }
     error = advance(pass, store, &is_busy);
@@ -369,6 +378,7 @@ int gs_subject_pass_step(struct gs_subject_pass *pass, struct gs_store *store, b
         pass->awaits_repair = true;
     } else if (error == 0 && is_last) {
         pass->is_active = false;
+        report(pass, 0);
     }
     return error == 0 && is_busy ? GS_EBUSY : error;
 }

@@ -2,6 +2,7 @@
 
 #include "gossip/batch.h"
 #include "node/base/table.h"
+#include "node/store/subject_removal.h"
 
 #include <globalstate/error.h>
 
@@ -15,6 +16,7 @@ struct subject {
     struct gs_table_entry entry; /* key: the id, which follows the struct */
     gs_hlc cutoff;
     gs_hlc confirmed; /* the greatest cutoff since gs_erased_doubt_subjects */
+    struct gs_subject_removal removal;
 };
 
 struct set {
@@ -176,4 +178,29 @@ void gs_erased_settle_subjects(struct gs_erased *erased) {
         ((struct subject *)it)->cutoff = ((struct subject *)it)->confirmed;
     }
     pthread_mutex_unlock(&set->lock);
+}
+
+void gs_erased_report_removal(struct gs_erased *erased, struct gs_actor_id id, struct gs_subject_removal removal) {
+    struct set *set = (struct set *)erased;
+    pthread_mutex_lock(&set->lock);
+    struct subject *subject = (struct subject *)gs_table_find(&set->subjects, gs_actor_id_text(&id));
+    if (subject != NULL && subject->removal.cutoff != removal.cutoff) {
+        subject->removal = removal;
+    }
+    pthread_mutex_unlock(&set->lock);
+}
+
+enum gs_subject_erasure gs_erased_subject_status(struct gs_erased *erased, struct gs_actor_id id,
+                                                 struct gs_subject_removal *ret_removal) {
+    struct set *set = (struct set *)erased;
+    pthread_mutex_lock(&set->lock);
+    const struct subject *subject = (const struct subject *)gs_table_find(&set->subjects, gs_actor_id_text(&id));
+    const enum gs_subject_erasure status = subject == NULL || subject->cutoff == 0     ? GS_SUBJECT_NOT_ERASED
+                                           : subject->removal.cutoff < subject->cutoff ? GS_SUBJECT_ERASURE_RUNNING
+                                                                                       : GS_SUBJECT_ERASURE_COMPLETED;
+    if (status == GS_SUBJECT_ERASURE_COMPLETED && ret_removal != NULL) {
+        *ret_removal = subject->removal;
+    }
+    pthread_mutex_unlock(&set->lock);
+    return status;
 }

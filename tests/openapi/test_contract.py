@@ -24,7 +24,7 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
              "listSchemas", "listViolations", "getSchema", "putSchema", "deleteSchema", "checkRules", "getCheck",
              "deleteCheck", "rollBackEvents", "findRollbackConsequences",
              "listSyncs", "postSync", "getSync", "deleteSync", "retirePeer", "exportSubject",
-             "eraseSubject", "exportState", "eraseState", "getErasure", "listErasures",
+             "eraseSubject", "getSubjectErasure", "exportState", "eraseState", "getErasure", "listErasures",
              "listTypes", "listBans", "getBan", "banSubject", "unbanSubject", "listSubscriptions",
              "getSubscription", "putSubscription", "deleteSubscription", "takeEvents", "finishEvents",
              "listParkedEvents", "retryParkedEvents", "resumeSubscription",
@@ -584,6 +584,8 @@ class Everything(unittest.TestCase):
     def test_5_hiding_an_actor(self):
         self.assertIs(self.call("POST", "/subjects/player:ada/erase", {"hideActor": False}).json["actorHidden"], False)
         self.assertIs(self.call("POST", "/subjects/player:ada/erase", {}).json["actorHidden"], True)
+        self.assertEqual(self.call("GET", "/subjects/player:ada/erase").status, 200)
+        self.assertEqual(self.call("GET", "/subjects/player:stays/erase").status, 404)
 
     def test_5_rollback_retry_after_an_erasure(self):
         path = "/state/player/rolled-back-and-erased"

@@ -115,6 +115,7 @@ CASES = {
     "exportSubject": reads(FILTERED, "/subjects/foreignoperator/export", "/subjects/server/export",
                            "/subjects/foreignoperator/export?cursor=a0"),
     "eraseSubject": [("/subjects/foreignoperator/erase", {}, 403), ("/subjects/ada/erase", {}, 403)],
+    "getSubjectErasure": reads(403, "/subjects/foreignoperator/erase"),
     "exportState": [(f"/state/{ADA}/export", None, FILTERED)] + of_aggregate("/state/{}/export"),
     "eraseState": of_aggregate("/state/{}/erase", {"reason": "none"})[1:],
     "getErasure": of_aggregate("/state/{}/erase", own=404),

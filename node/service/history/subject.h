@@ -3,11 +3,18 @@
 #define GS_NODE_SERVICE_SUBJECT_H
 
 #include "node/service/history/look.h"
+#include "node/store/subject_removal.h"
 
 enum { GS_SUBJECT_BYTES_MAX = 256 };
 
 /* The subject that the path names, in the request's arena. GS_EINVAL: empty, too long, or no text. */
 int gs_subject_read(const struct gs_request *request, struct gs_slice *ret_subject, struct gs_fault *fault);
+
+/* Writes the event that erases the subject in all regions, and waits until it is stored. `subject` is a token's subject
+ * or player:PLAYER_ID, and is borrowed during the call. GS_EINVAL: it is the request's own subject. */
+int gs_await_subject_erasure(struct gs_request *request, struct gs_slice subject);
+/* Returns the status of the subject's latest erasure in this region. It does not wait. */
+enum gs_subject_erasure gs_subject_erasure_status(const struct gs_request *request, struct gs_slice subject);
 
 /* Skips the records that have no event of a subject. It is valid while its read transaction is. */
 struct gs_subject_search {

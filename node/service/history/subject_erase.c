@@ -212,7 +212,11 @@ static int erase_lost_writes(struct gs_request *request, struct gs_response *res
     return gs_await_success(request, command, scan_log);
 }
 
-static int hide_actor(struct gs_request *request, struct gs_slice subject, struct gs_fault *fault) {
+int gs_await_subject_erasure(struct gs_request *request, struct gs_slice subject) {
+    if (gs_actor_has_name(request->principal->subject, subject)) {
+        return gs_problem_set(&request->fault.problem, GS_EINVAL, "subject",
+                              "a subject cannot erase itself; use the token of another subject");
+    }
     const struct gs_actor_id id = gs_actor_id_from_name(subject);
     struct gs_buffer now = {0};
     gs_write_uint(&now, gs_wall_ms());
@@ -221,8 +225,7 @@ static int hide_actor(struct gs_request *request, struct gs_slice subject, struc
                                                .event_type = "gs.erase_subject",
                                                .member = "at",
                                                .value = gs_slice_make(now.bytes, now.length)};
-    gs_step_push(request, erase_lost_writes);
-    const int result = now.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_await_decision(request, &decision);
+    const int result = gs_await_decision(request, &decision);
     gs_buffer_close(&now);
     return result;
 }
@@ -244,7 +247,32 @@ int gs_handle_erase_subject(struct gs_request *request, struct gs_response *resp
     const struct gs_actor_id id = gs_actor_id_from_name(piece->subject);
     gs_service_erase_calls(request->service, gs_actor_id_text(&id));
     if (piece->hides_actor) {
-        return hide_actor(request, piece->subject, fault);
+        gs_step_push(request, erase_lost_writes);
+        return gs_await_subject_erasure(request, piece->subject);
     }
     return piece->position == 1 ? erase_lost_writes(request, response, fault) : scan_log(request, response, fault);
+}
+
+enum gs_subject_erasure gs_subject_erasure_status(const struct gs_request *request, struct gs_slice subject) {
+    return gs_erased_subject_status(gs_gateway_erased(request->service->gateway), gs_actor_id_from_name(subject), NULL);
+}
+
+int gs_handle_get_subject_erasure(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_slice subject;
+    const int error = gs_subject_read(request, &subject, fault);
+    if (error != 0) {
+        return error;
+    }
+    const enum gs_subject_erasure status = gs_subject_erasure_status(request, subject);
+    if (status == GS_SUBJECT_NOT_ERASED) {
+        return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL,
+                              "this region has received no erasure of that subject");
+    }
+    response->status = 200;
+    gs_json_object(&response->body, NULL);
+    gs_json_slice(&response->body, "subject", subject);
+    gs_json_text(&response->body, "region", request->service->region);
+    gs_json_text(&response->body, "status", status == GS_SUBJECT_ERASURE_COMPLETED ? "completed" : "running");
+    gs_json_end_object(&response->body);
+    return 0;
 }

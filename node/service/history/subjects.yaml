@@ -56,6 +56,21 @@
         description: One segment of the log was processed.
         content: {application/json: {schema: {$ref: "#/components/schemas/SubjectErased"}}}
     x-problems: [region_retired, draining]
+  get:
+    operationId: getSubjectErasure
+    x-current-state: true
+    tags: [operations]
+    x-scope: admin
+    x-aggregates: unrestricted
+    summary: Get the progress of a subject's erasure
+    description: >-
+      Returns the progress of the removal from this region's disk. Each region removes its own copy, so send the request
+      to every region. The status is 404 if this region has received no erasure of the subject.
+    responses:
+      "200":
+        description: The subject is erased in this region.
+        content: {application/json: {schema: {$ref: "#/components/schemas/SubjectErasureProgress"}}}
+    x-problems: [not_found]
 
 # The documents that it takes and gives.
 SubjectExport:
@@ -89,3 +104,11 @@ SubjectErased:
     lookedThrough: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of log records scanned or skipped so far."}
     of: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The total number of log records."}
     next: {type: string, nullable: true, description: "The `cursor` value for the next request, or null when the end of the log is reached."}
+SubjectErasureProgress:
+  type: object
+  additionalProperties: false
+  required: [subject, region, status]
+  properties:
+    subject: {type: string}
+    region: {type: string}
+    status: {type: string, enum: [running, completed], description: "The status of the subject's latest erasure in this region."}

@@ -267,6 +267,9 @@ export interface Operations {
     getBan: { arguments: { subject: string; prefer?: string | undefined }; result: Api.Ban };
     /** Ban a subject: `POST /subjects/{subject}/ban`. */
     banSubject: { arguments: { subject: string; prefer?: string | undefined; body: Api.BanRequest }; result: Api.Ban };
+    /** Get the progress of a subject's erasure: `GET /subjects/{subject}/erase`. */
+    getSubjectErasure: { arguments: { subject: string; prefer?: string | undefined }; result: Api.SubjectErasureProgress
+        };
     /** Erase a subject: `POST /subjects/{subject}/erase`. */
     eraseSubject: { arguments: { subject: string; prefer?: string | undefined; body?: Api.SubjectErase };
         result: Api.SubjectErased };
@@ -424,6 +427,7 @@ export const ROUTES = {
     unbanSubject: ["DELETE", "/subjects/{subject}/ban", [], ["Prefer"], true],
     getBan: ["GET", "/subjects/{subject}/ban", [], ["Prefer"], false],
     banSubject: ["POST", "/subjects/{subject}/ban", [], ["Prefer"], true],
+    getSubjectErasure: ["GET", "/subjects/{subject}/erase", [], ["Prefer"], false],
     eraseSubject: ["POST", "/subjects/{subject}/erase", [], ["Prefer"], true],
     exportSubject: ["GET", "/subjects/{subject}/export", ["limit", "cursor"], ["Prefer"], false],
     listSubscriptions: ["GET", "/subscriptions", [], ["Prefer"], false],

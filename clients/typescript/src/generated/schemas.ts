@@ -318,6 +318,7 @@ export type StreamTicket = { ticket: string; expiresAt: Time };
 export type SubjectErase = { cursor?: string; hideActor?: boolean };
 export type SubjectErased = { subject: string; actorHidden?: boolean; events: Count; erased: Count; records: Count;
     lookedThrough: Count; of: Count; next: string | null };
+export type SubjectErasureProgress = { subject: string; region: string; status: "running" | "completed" };
 export type SubjectExport = { subject: string; events: FeedEvent[]; timers?: Timer[]; audit: AuditEntry[]; next: string
     | null };
 export type Subscription = { name: Name; types?: Name[]; eventTypes?: Name[]; regions?: SubscriptionRegions;
