@@ -103,7 +103,7 @@ class Everything(unittest.TestCase):
         kind = "sword" if operation.path.endswith(("/home", "/{key}")) else kind
         values = {"region": "ap-south", "type": kind, "id": "ada", "heldId": self.held, "syncId": self.sync,
                   "checkId": self.check, "forkOrigin": self.located, "file": "style.css", "part": "0" * 32,
-                  **values}
+                  "subject": "player:x" if operation.path.endswith("/erase") else "x", **values}
         query = "?through=1" if operation.id == "dismissLostWrites" else ""
         return re.sub(r"\{(\w+)\}", lambda m: values.get(m[1], "x"), operation.path) + query
 
@@ -127,7 +127,7 @@ class Everything(unittest.TestCase):
         """Every operation, with every body that the document shows, does something."""
         self.call("PUT", "/state/player/ada", {"name": "Ada"})
         order = {"getState": 1, "getStateHead": 1, "putSchema": 1, "putSubscription": 1, "banSubject": 4,
-                 "eraseState": 4, "putAction": 1, "deleteAction": 9,
+                 "eraseState": 4, "eraseSubject": 4, "putAction": 1, "deleteAction": 9,
                  "rollBackState": 8, "releaseQuarantined": 9, "deleteState": 9, "unbanSubject": 9, "deleteSchema": 9,
                  "deleteSubscription": 9}
         for operation in sorted(self.contract.operations, key=lambda o: order.get(o.id, 5)):

@@ -6,6 +6,7 @@
 #include "node/core/home/home.h"
 #include "node/core/peers/forms.h"
 #include "node/core/show/ends.h"
+#include "node/core/show/erased_subjects.h"
 #include "node/core/write/write.h"
 #include "node/insight/feed.h"
 #include "node/model/erasure.h"
@@ -17,6 +18,7 @@
 #include "node/runtime/gateway/renames.h"
 #include "node/script/script.h"
 #include "node/store/log/rewrite.h"
+#include "node/store/subject_removal.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -77,6 +79,15 @@ static void announce(struct gs_gateway *gateway) {
     gs_news_tell(gateway->news);
 }
 
+/* The store is in memory, so the removal from disk is complete at once. */
+static int erase_subject(void *erased, struct gs_slice id, gs_hlc cutoff) {
+    struct gs_actor_id actor;
+    memcpy(actor.text, id.bytes, sizeof actor.text);
+    const int error = gs_erased_add_subject(erased, id, cutoff);
+    gs_erased_report_removal(erased, actor, (struct gs_subject_removal){.cutoff = cutoff});
+    return error;
+}
+
 /* Steps once and carries out what the core asks for, which may be another step: a commit is on disk at once. */
 static int run(struct gs_gateway *gateway, struct gs_core_event event) {
     bool more = true;
@@ -86,6 +97,7 @@ static int run(struct gs_gateway *gateway, struct gs_core_event event) {
         event.mono_ms = clock_ms(CLOCK_MONOTONIC);
         error = gs_core_step(gateway->core, &event, &gateway->update);
         (void)gs_erased_add(gs_gateway_erased(gateway), gateway->update.erased, gateway->update.erased_count, false);
+        (void)gs_core_visit_erased_subjects(gateway->core, &gateway->update, erase_subject, gs_gateway_erased(gateway));
         gs_bans_follow(gateway->bans, gateway->core, &gateway->update, event.type == GS_CORE_START, event.now_ms);
         gs_action_list_follow(gateway->actions, gateway->core, event.type == GS_CORE_START);
         gs_rename_table_follow(gateway->renames, gateway->core, event.type, &gateway->update);
