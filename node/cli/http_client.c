@@ -20,7 +20,7 @@ struct gs_http_client {
     struct gs_buffer url;
     size_t base_length;
     struct gs_shard shard;
-    bool borrows, is_retry;
+    bool borrows, is_lenient, is_retry;
 };
 
 _Atomic unsigned gs_http_unauthorized_count;
@@ -121,6 +121,10 @@ void gs_http_client_name_shard(struct gs_http_client *client, struct gs_shard sh
     }
 }
 
+void gs_http_client_mark_lenient(struct gs_http_client *client, bool is_lenient) {
+    client->is_lenient = is_lenient;
+}
+
 void gs_http_client_mark_retry(struct gs_http_client *client, bool is_retry) {
     client->is_retry = is_retry;
 }
@@ -184,8 +188,15 @@ int gs_http_client_call(struct gs_http_client *client, const char *method, const
     first.data = header;
     char retry[] = "Prefer: retry";
     struct curl_slist marked = {.data = retry, .next = &first};
+    char lenient[] = "Prefer: handling=lenient";
+    struct curl_slist with_lenient = {.data = lenient, .next = first.next};
+    struct curl_slist *without_key = client->is_lenient ? &with_lenient : first.next;
     curl_easy_setopt(client->curl, CURLOPT_PREREQFUNCTION, idempotency_key != NULL ? send_once : NULL);
-    return perform(client, idempotency_key == NULL ? first.next : client->is_retry ? &marked : &first, answer, problem);
+    return perform(client,
+                   idempotency_key == NULL ? without_key
+                   : client->is_retry      ? &marked
+                                           : &first,
+                   answer, problem);
 }
 
 int gs_http_client_json(struct gs_http_client *client, const char *method, const char *path, struct gs_slice body,

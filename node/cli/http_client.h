@@ -23,6 +23,8 @@ void gs_http_client_bypass_proxy(struct gs_http_client *client);
 void gs_http_client_name_shard(struct gs_http_client *client, struct gs_shard shard);
 /* Sends the header `Home: borrow` with all later requests. */
 void gs_http_client_borrow_homes(struct gs_http_client *client);
+/* Sets whether later requests without an idempotency key have the header `Prefer: handling=lenient`. */
+void gs_http_client_mark_lenient(struct gs_http_client *client, bool is_lenient);
 /* Sets whether later requests with an idempotency key have the header `Prefer: retry`. */
 void gs_http_client_mark_retry(struct gs_http_client *client, bool is_retry);
 

@@ -10,6 +10,7 @@
 #include "node/base/system/output.h"
 #include "node/base/system/priority.h"
 #include "node/base/system/process.h"
+#include "node/cli/backend/schema_lint.h"
 #include "node/cli/backend/schema_watch.h"
 #include "node/cli/command_line.h"
 #include "node/cli/commit.h"
@@ -574,6 +575,7 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         .lease = service->lease,
         .handover_grace_ms = (uint32_t)config->handover_grace_ms,
         .scripts = &gs_script_calls,
+        .analyze = gs_schema_lint_request,
         .audit_ms = config->audit_days * DAY_MS,
         .database_url = config->database_url,
         .data_directory = config->data_dir,

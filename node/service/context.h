@@ -38,6 +38,8 @@ struct gs_long_waits {
 
 enum { GS_PIPELINED_WAITS_MAX = 4096 };
 
+struct gs_analysis;
+
 struct gs_service {
     /* The following pointers are borrowed, and gs_service_config describes them. */
     struct gs_gateway *gateway;
@@ -46,6 +48,7 @@ struct gs_service {
     struct gs_audit *audit;
     struct gs_finding_log *finding;
     const struct gs_script_calls *scripts;
+    int (*analyze)(struct gs_analysis *analysis, struct gs_problem *problem);
 
     char region[GS_REGION_NAME_MAX + 1];
     struct gs_shard shard;

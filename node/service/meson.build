@@ -3,6 +3,7 @@ threads = dependency('threads')
 msgpack = dependency('msgpack-c', 'msgpack') # its name differs between Debian releases
 # What routes do, and what the API's document says of them. A new route is a line in each.
 service_route_sources = files(
+  'actions/analysis.c',
   'actions/call.c',
   'actions/define.c',
   'actions/failures.c',

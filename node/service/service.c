@@ -74,6 +74,7 @@ static int open_service(struct gs_service *service, const struct gs_service_conf
     service->audit = config->audit;
     service->finding = config->finding;
     service->scripts = config->scripts;
+    service->analyze = config->analyze;
     service->priority = config->priority != NULL ? *config->priority : (struct gs_priority){0};
     service->long_waits.max = config->waits_max;
     service->requests_max = 4 * config->waits_max;

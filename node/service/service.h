@@ -33,6 +33,8 @@ struct gs_provider_config {
 };
 
 /* Pointers to modules are borrowed until gs_service_free returns; everything else is copied. */
+struct gs_analysis;
+
 struct gs_service_config {
     const char *region;
     struct gs_shard shard;        /* zeroed: there are no shards */
@@ -56,9 +58,12 @@ struct gs_service_config {
     struct gs_lease *lease;
     /* the grace period of a hand-over; the successor holds requests for up to this time plus GS_ROLE_HOLD_MS */
     uint32_t handover_grace_ms;
-    struct gs_audit *audit;                    /* NULL: no audit log */
-    struct gs_finding_log *finding;            /* serves searches of the event history; NULL disables them */
-    const struct gs_script_calls *scripts;     /* NULL: backtests run no Lua checks */
+    struct gs_audit *audit;                /* NULL: no audit log */
+    struct gs_finding_log *finding;        /* serves searches of the event history; NULL disables them */
+    const struct gs_script_calls *scripts; /* NULL: backtests run no Lua checks */
+    /* finds the errors in new code (actions/analysis.h), on any thread; NULL: the node accepts all code that compiles
+     */
+    int (*analyze)(struct gs_analysis *analysis, struct gs_problem *problem);
     const struct gs_retention *retention;      /* how long the region retains events; NULL: indefinitely */
     uint64_t audit_ms;                         /* how long it retains audit entries; 0: indefinitely */
     const char *database_url, *data_directory; /* NULL: the storage is not measured */

@@ -4,7 +4,7 @@ import { MARKUP, confirm, eventually, leave, look, request, see, settings, visit
 
 const { open } = settings;
 const send = (method, path, body) => request(method, path, body, open);
-const DIG = `function run(ctx, args)
+const DIG = `function run(ctx, args) -- strict: accept
   if args.tired then ctx.reject("tired") end
   if args.broken then error("${MARKUP}") end
 end`;

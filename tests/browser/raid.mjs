@@ -29,7 +29,7 @@ const rows = (page, name) => page.getByRole("region", { name, exact: true }).loc
 async function play() {
   await request("PUT", "/schema/base", BASE);
   await request("PUT", "/schema/mailbox", { access: { read: ["/owner"] } });
-  for (const [name, body] of Object.entries(ACTIONS)) await request("PUT", `/actions/${name}`, { source: `function run(ctx, args)\n${body}\nend`, players: true });
+  for (const [name, body] of Object.entries(ACTIONS)) await request("PUT", `/actions/${name}`, { source: `function run(ctx, args) -- strict: accept\n${body}\nend`, players: true });
   for (const to of Object.values(regions)) await eventually(async () => (await request("GET", "/state/base/none/home", undefined, to)).agreed, true);
   const victim = (await act(VICTIM, "settle", { name: MARKUP })).result, raider = (await act(RAIDER, "settle", { name: VICTIM })).result;
   await request("PUT", `/state/mailbox/${victim}`, { owner: (await stateOf(victim)).owner });

@@ -74,7 +74,7 @@ class CarelessUse(EngineCase):
         cls.node = cls.enterClassContext(Cluster(PROGRAM, regions=REGIONS[:1]))[REGIONS[0]]
         put_schema(cls.node, "open", {"access": {"read": ["*"]}})
         for name, body in ACTIONS.items():
-            source = f"function run(ctx, args) {body} end"
+            source = f"function run(ctx, args) -- strict: accept\n{body} end"
             succeed(cls.node.call("PUT", f"/actions/{name}", {"players": True, "source": source}))
 
     def run_in_engine(self):

@@ -5,14 +5,16 @@ import unittest
 from support.players import succeed
 
 NUMBERS = itertools.count()
+ACCEPT = "--[[ -- strict: accept ]] "  # for a mistake that is the subject of a test; it accepts the whole line
 PRELUDE = ("local function set(path, value) return {op = 'set', path = path, value = value} end "
            "local function add(path, by) return {op = 'increment', path = path, by = by} end ")
 
 
 def define(node, body, **members):
-    """Returns the path of a new action, whose body begins in line 1."""
+    """Returns the path of a new action, whose body begins in line 1. Without `args`, players may pass anything."""
     path = f"/actions/a{next(NUMBERS)}"
-    succeed(node.call("PUT", path, {"source": f"{PRELUDE}function run(ctx, args) {body} end", **members}))
+    accept = ACCEPT if members.get("players") and "args" not in members else ""
+    succeed(node.call("PUT", path, {"source": f"{PRELUDE}function run(ctx, args) {accept}{body} end", **members}))
     return path
 
 

@@ -24,7 +24,7 @@ end
 local function take(place, item)
   return place == "bag" and op("unset", {"bag", item}) or op("remove", "/gear", item)
 end
-function run(ctx, args)
+function run(ctx, args) -- strict: accept
   local me, place = ctx.read("hero", args.me) or {}, args.pick % 2 == 0 and "bag" or "gear"
   local new = "i" .. args.n
   local function change(id, a, b, c, d, e, f) ctx.change("hero", id, {a, b, c, d, e, f}) end

@@ -68,7 +68,7 @@ export class Cluster {
         }
         await this.#waitFor("the regions to connect", async (gs) => (await gs.api.getCluster()).membersAgreed);
         const url = `http://127.0.0.1:${this.pagePort + 1}`;
-        await this.#command("schema", "apply", SCHEMAS, "--url", url, "--token-file", "token");
+        await this.#command("schema", "apply", SCHEMAS, "--strict", "--url", url, "--token-file", "token");
         await this.#waitFor("the schemas to replicate", async (gs) => {
             await gs.api.getSchema({ type: "presence" }); // the last file that is applied
             await gs.listStates("item", { order: "/endsAt" }); // fails until the index is ready

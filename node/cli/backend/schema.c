@@ -29,7 +29,7 @@ static int read_common(struct gs_schema_session *session) {
     return status;
 }
 
-static int export_all(struct gs_schema_session *session, bool splits_checks) {
+static int export_all(struct gs_schema_session *session) {
     struct gs_problem problem = {0};
     uint32_t written = 0;
     int status = read_common(session);
@@ -38,7 +38,7 @@ static int export_all(struct gs_schema_session *session, bool splits_checks) {
     if (status == 0 && !gs_revision_read_images(&session->client, list)) {
         status = gs_cli_fail("schema", "%s", session->client.error);
     }
-    if (status == 0 && gs_schema_export(session->client.directory, list, splits_checks, &written, &problem) != 0) {
+    if (status == 0 && gs_schema_export(session->client.directory, list, &written, &problem) != 0) {
         status = gs_cli_fail("schema", "%s", problem.detail);
     }
     if (status == 0) {
@@ -62,20 +62,18 @@ int gs_cli_schema(int argc, char **argv) {
     struct gs_schema_session session = {.shards = {.command = "schema"}};
     struct gs_generate_options generate = {0};
     const char *words[2] = {"", ""};
-    bool splits_checks = false;
     struct gs_option options[] = {
         {"dry-run", "apply, rollback: print the differences and contradictions, and store nothing",
          .flag = &session.is_dry_run},
-        {"force", "apply, rollback: accept a schema that would fail with rename_conflict or not_linked",
+        {"force", "apply, rollback: accept rename_conflict, not_linked, and pending timers that would fail",
          .flag = &session.client.is_forced},
-        {"strict", "apply, rollback: fail and store nothing if there is a warning", .flag = &session.is_strict},
+        {"strict", "apply, rollback: also store nothing if there is a warning, and not only for an error",
+         .flag = &session.is_strict},
         {"prune", "apply: also remove the schemas, actions and tables that have no file", .flag = &session.prunes},
         {"changed-types", "apply, rollback: accept that a column of a table changes its type",
          .flag = &session.accepts_changed_types},
         {"contradictions", "apply, rollback: with --strict, accept stored data that contradicts a schema",
          .flag = &session.accepts_contradictions},
-        {"split-checks", "export: write a check only to TYPE.lua, and not to TYPE.json as well",
-         .flag = &splits_checks},
         gs_option_url(&session.shards, GS_URL_HELP),
         gs_option_token_file(&session.shards, GS_TOKEN_HELP "; apply requires scope admin"),
         gs_option_shard(&session.shards, GS_SHARD_HELP_ALL),
@@ -117,9 +115,6 @@ int gs_cli_schema(int argc, char **argv) {
     if (!applies && session.prunes) {
         return gs_cli_usage("schema", "--prune is an option of apply");
     }
-    if (!exports && splits_checks) {
-        return gs_cli_usage("schema", "--split-checks is an option of export");
-    }
     if (!gs_connection_read_token(&session.shards)) {
         return 1;
     }
@@ -128,7 +123,7 @@ int gs_cli_schema(int argc, char **argv) {
     int status = session.client.http == NULL ? gs_cli_fail("schema", "out of memory")
                  : applies                   ? gs_schema_apply(&session)
                  : rolls_back                ? gs_schema_rollback(&session, words[1])
-                 : exports                   ? export_all(&session, splits_checks)
+                 : exports                   ? export_all(&session)
                                              : gs_schema_history(&session);
     gs_schema_client_close(&session.client);
     for (uint32_t i = 0; i < GS_SHARDS_MAX; i++) {

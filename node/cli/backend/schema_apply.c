@@ -20,6 +20,7 @@
 #include <libgen.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 /* What one shard switches to. */
 struct target {
@@ -233,6 +234,34 @@ static int check_counts(const struct gs_deployment *deployment) {
                : gs_cli_fail("schema", "there would be more than %d actions, which is the maximum", GS_ACTIONS_MAX);
 }
 
+static void warn_of_files(struct gs_schema_session *session, const struct gs_schema_folder *folder);
+
+static int check_timers(struct gs_schema_session *session, const struct gs_deployment *deployment) {
+    struct gs_schema_folder report = {0};
+    const int status = status_of(session, gs_schema_timers_check(&session->client, deployment, &report));
+    warn_of_files(session, &report);
+    if (report.errors.count > 0) {
+        gs_print_to(stderr, "note: keep the definition until these timers have run, cancel them, or pass --force\n");
+    }
+    gs_schema_folder_close(&report);
+    return status;
+}
+
+/* With --prune, a file that is not read, such as hero.json.txt, would cost its definition. */
+static void check_misplaced(struct gs_schema_session *session, const struct gs_schema_folder *folder, const char *label,
+                            const char *name) {
+    for (uint32_t i = 0; i < folder->misplaced.count; i++) {
+        const char *path = folder->misplaced.texts[i];
+        const char *file = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
+        if (strncasecmp(file, name, strlen(name)) == 0 && file[strlen(name)] == '.') {
+            gs_print_to(stderr,
+                        "error: --prune would remove %s%s, because %s is not read; rename or delete that file\n", label,
+                        name, path);
+            session->error_count++;
+        }
+    }
+}
+
 static int plan_shard(struct gs_schema_session *session, struct target *target) {
     struct gs_deployment *deployment = &target->deployment;
     const struct gs_schema_folder *folder = deployment->folder;
@@ -265,7 +294,14 @@ static int plan_shard(struct gs_schema_session *session, struct target *target) 
     }
     if (status == 0) {
         print_removed(session, &target->removed, "to remove");
-        status = status_of(session, gs_schema_timers_check(&session->client, deployment, &session->warning_count));
+        for (uint32_t i = 0; i < target->removed.count; i++) {
+            check_misplaced(session, folder, gs_schema_file_label(&target->removed.files[i]),
+                            target->removed.files[i].name);
+        }
+        for (uint32_t i = 0; i < target->removed.table_count; i++) {
+            check_misplaced(session, folder, "table ", target->removed.tables[i].name);
+        }
+        status = check_timers(session, deployment);
     }
     return status;
 }

@@ -156,9 +156,11 @@ bool gs_schema_client_put(struct gs_schema_client *client, const struct gs_schem
     (void)snprintf(query, sizeof query, "?dryRun=%s%s", is_dry_run ? "true" : "false",
                    client->is_forced && file->kind == GS_FILE_TYPE ? "&force=true" : "");
     gs_json_write(file->definition, &body);
+    gs_http_client_mark_lenient(client->http, is_dry_run); /* the caller analyzes the files together */
     const bool is_ok = body.failed != 0 ? gs_schema_client_fail(client, "out of memory")
                                         : call(client, "PUT", file, query, gs_contents_of(&body)) ||
                                               (client->answer.status != 0 && fail_in_file(client, file));
+    gs_http_client_mark_lenient(client->http, false);
     gs_buffer_close(&body);
     return is_ok;
 }

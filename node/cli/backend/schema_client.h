@@ -10,7 +10,7 @@
 struct gs_schema_client {
     struct gs_http_client *http; /* owned */
     const char *url, *directory; /* borrowed, for messages; `directory` is NULL if there are no files */
-    bool is_forced;              /* accept a schema that would fail with rename_conflict */
+    bool is_forced;              /* accept rename_conflict, not_linked and broken timers */
 
     struct gs_http_answer answer;
     struct gs_buffer response; /* the last one, as a canonical value */

@@ -17,8 +17,7 @@ struct writer {
     const char *directory;
     struct gs_problem *problem;
     const struct gs_schema_folder *before; /* what the directory had */
-    bool splits_checks;
-    bool has_written; /* a file of the current type or action */
+    bool has_written;                      /* a file of the current type or action */
 };
 
 static int make_directory(const char *path, struct gs_problem *problem) {
@@ -124,31 +123,20 @@ static int write_action(struct writer *writer, const struct gs_schema_file *file
     return error;
 }
 
-static bool has_file(const struct writer *writer, struct gs_slice type, const char *suffix) {
-    char path[PATH_MAX];
-    return gs_schema_folder_path(writer->directory, GS_FILE_TYPE, type, suffix, path, NULL) == 0 &&
-           access(path, F_OK) == 0;
-}
-
-/* Without `splits_checks`, the JSON file is a complete body for PUT /schema/{type}. The hash is written last, so that
- * the files of an interrupted export do not conflict. */
+/* The JSON file is a complete body for PUT /schema/{type}, unless the directory has a Lua file for the check. */
 static int write_type(struct writer *writer, const struct gs_schema_file *file, char *path, struct gs_slice present) {
     const struct gs_slice name = gs_characters_of(file->name);
-    if (gs_map_get(present, "check").length > 0 && !has_file(writer, name, ".lua") &&
-        !has_file(writer, name, GS_EXPORTED_SUFFIX)) {
-        return write_json(writer, path, present, file->definition);
-    }
-    const struct gs_slice check = gs_map_get(file->definition, "check");
-    const struct gs_check_hash hash = gs_schema_folder_hash_check(gs_item_text(check));
-    const struct gs_slice line = gs_slice_make(hash.line, sizeof hash.line);
-    const bool is_copied = check.length > 0 && !writer->splits_checks;
     struct gs_buffer json = {0};
+    char lua[PATH_MAX];
+    int error = gs_schema_folder_path(writer->directory, GS_FILE_TYPE, name, ".lua", lua, writer->problem);
     gs_buffer_append(&json, file->definition.bytes, file->definition.length);
-    gs_items_set(&json, gs_characters_of("check"), is_copied ? check : (struct gs_slice){0});
-    int error = json.failed != 0 ? json.failed : write_source(writer, GS_FILE_TYPE, name, check);
+    if (error == 0 && access(lua, F_OK) == 0) {
+        gs_items_set(&json, gs_characters_of("check"), (struct gs_slice){0});
+        error = write_source(writer, GS_FILE_TYPE, name, gs_map_get(file->definition, "check"));
+    }
     error = error != 0 ? error : write_json(writer, path, present, gs_contents_of(&json));
     gs_buffer_close(&json);
-    return error != 0 ? error : update_file(writer, GS_FILE_TYPE, name, GS_EXPORTED_SUFFIX, is_copied ? &line : NULL);
+    return error;
 }
 
 static int write_definition(struct writer *writer, const struct gs_schema_file *file) {
@@ -163,12 +151,6 @@ static int write_definition(struct writer *writer, const struct gs_schema_file *
     }
     gs_schema_folder_close(&present);
     return error;
-}
-
-/* A type does not count as written if only a copy of its check was brought up to date. */
-static bool is_same_type(const struct gs_schema_folder *before, const struct gs_schema_file *file) {
-    const struct gs_schema_file *old = file->kind == GS_FILE_TYPE ? gs_schema_folder_find(before, file) : NULL;
-    return old != NULL && gs_schema_text_equal(old->definition, file->definition);
 }
 
 static int compare_libraries(const struct gs_schema_folder *stored, uint32_t index, struct gs_problem *problem) {
@@ -260,8 +242,8 @@ static int share_key_form(struct writer *writer, const struct gs_schema_folder *
                : 0;
 }
 
-int gs_schema_export(const char *directory, const struct gs_schema_folder *stored, bool splits_checks,
-                     uint32_t *ret_written, struct gs_problem *problem) {
+int gs_schema_export(const char *directory, const struct gs_schema_folder *stored, uint32_t *ret_written,
+                     struct gs_problem *problem) {
     uint32_t written = 0;
     int error = 0;
     for (uint32_t i = 0; i < stored->count && error == 0; i++) {
@@ -277,10 +259,9 @@ int gs_schema_export(const char *directory, const struct gs_schema_folder *store
         written += writer.has_written ? 1 : 0;
     }
     for (uint32_t i = 0; i < stored->count && error == 0; i++) {
-        struct writer writer = {
-            .directory = directory, .problem = problem, .before = &before, .splits_checks = splits_checks};
+        struct writer writer = {.directory = directory, .problem = problem, .before = &before};
         error = write_definition(&writer, &stored->files[i]);
-        written += writer.has_written && !is_same_type(&before, &stored->files[i]) ? 1 : 0;
+        written += writer.has_written ? 1 : 0;
     }
     gs_schema_folder_close(&before);
     error = error != 0 || stored->table_count == 0 ? error : list_unused_tables(directory, stored, problem);

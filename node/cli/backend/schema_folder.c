@@ -19,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -80,6 +81,16 @@ static bool is_valid_name(enum gs_file_kind kind, struct gs_slice name) {
     return true;
 }
 
+/* Tries each spelling of the letters in `suffix` at the `end` of `path`, and finally restores the original one. */
+static void find_capitals(const char *path, char *end, const char *suffix) {
+    const size_t length = strlen(suffix);
+    for (unsigned capitals = 2; capitals <= 1U << length && access(path, F_OK) != 0; capitals += 2) {
+        for (size_t i = 1; i < length; i++) {
+            end[i] = (capitals >> i & 1) != 0 ? (char)toupper((unsigned char)suffix[i]) : suffix[i];
+        }
+    }
+}
+
 int gs_schema_folder_path(const char *directory, enum gs_file_kind kind, struct gs_slice name, const char *suffix,
                           char ret_path[PATH_MAX], struct gs_problem *problem) {
     const bool needs_slash = directory[0] != '\0' && directory[strlen(directory) - 1] != '/';
@@ -88,6 +99,7 @@ int gs_schema_folder_path(const char *directory, enum gs_file_kind kind, struct 
     if (length < 0 || length >= PATH_MAX) {
         return gs_problem_set(problem, GS_EINVAL, NULL, "the path of the directory is too long");
     }
+    find_capitals(ret_path, ret_path + length - strlen(suffix), suffix);
     return is_valid_name(kind, name)
                ? 0
                : gs_problem_set(problem, GS_EINVAL, NULL,
@@ -150,13 +162,19 @@ static int add_entry(struct reader *reader, struct listing *listing, const char 
         entry = &listing->entries[listing->count++];
         *entry = (struct entry){.name = gs_characters_of(copy)};
     }
-    if (strpbrk(suffix, "CSV") != NULL) {
+    if (strcasecmp(suffix, ".csv") == 0 && strcmp(suffix, ".csv") != 0) {
         const int error = skip_other_csv(reader, entry);
         (void)snprintf(entry->other_csv, sizeof entry->other_csv, "%s", suffix);
         return error;
     }
-    *(strcmp(suffix, ".json") == 0 ? &entry->has_json : &entry->has_lua) = true;
-    return 0;
+    bool *has_file = strcasecmp(suffix, ".json") == 0 ? &entry->has_json : &entry->has_lua;
+    const bool is_second = *has_file;
+    *has_file = true;
+    return !is_second
+               ? 0
+               : gs_schema_folder_say(reader->folder, &reader->folder->errors,
+                                      "%s%s differs from another file only in the case of its extension; remove one",
+                                      kinds[listing - reader->listings].subdirectory, file);
 }
 
 static int compare_entries(const void *a, const void *b) {
@@ -195,6 +213,7 @@ static int add_file(void *context, const struct gs_walked_file *file) {
         }
         return listing->count < GS_SCHEMA_FILES_MAX ? add_entry(reader, listing, file->name) : GS_ETOOBIG;
     case GS_ROLE_MISPLACED:
+        (void)gs_schema_folder_say(folder, &folder->misplaced, "%s", file->relative);
         return gs_schema_folder_say(folder, file->kind == GS_FILE_TABLE ? &reader->misplaced_data : &folder->warnings,
                                     "%s is not stored, because %s", file->relative, file->reason);
     case GS_ROLE_FOREIGN:
@@ -341,112 +360,18 @@ static int add_libraries(struct reader *reader, const char *action_path, struct 
 }
 
 /* Records a warning about the entry's Lua file. */
-static int warn(struct gs_schema_folder *folder, enum gs_file_kind kind, const struct entry *entry, const char *claim,
-                const char *reason) {
-    return gs_schema_folder_say(folder, &folder->warnings, "%s%s.lua %s %s", kinds[kind].subdirectory,
-                                (const char *)entry->name.bytes, claim, reason);
-}
-
 static int warn_unused(struct gs_schema_folder *folder, enum gs_file_kind kind, const struct entry *entry,
                        const char *reason) {
-    return warn(folder, kind, entry, "is not stored, because", reason);
+    return gs_schema_folder_say(folder, &folder->warnings, "%s%s.lua is not stored, because %s",
+                                kinds[kind].subdirectory, (const char *)entry->name.bytes, reason);
 }
 
-static struct gs_check_hash hash_check(struct gs_slice source, bool keeps_crlf) {
-    struct gs_check_hash result;
-    uint8_t hash[crypto_hash_sha256_BYTES];
-    crypto_hash_sha256_state state;
-    crypto_hash_sha256_init(&state);
-    for (size_t i = 0; i < source.length; i++) {
-        if (keeps_crlf || source.bytes[i] != '\r' || i + 1 == source.length || source.bytes[i + 1] != '\n') {
-            crypto_hash_sha256_update(&state, &source.bytes[i], 1);
-        }
-    }
-    crypto_hash_sha256_final(&state, hash);
-    sodium_bin2hex(result.line, sizeof result.line, hash, sizeof hash);
-    result.line[sizeof result.line - 1] = '\n';
-    return result;
-}
-
-struct gs_check_hash gs_schema_folder_hash_check(struct gs_slice source) {
-    return hash_check(source, false);
-}
-
-/* Line endings are not compared, because version control may convert them. Release 0.4 hashed them. */
-static bool has_hash(struct gs_slice source, const struct gs_buffer *exported) {
-    const size_t length = sizeof(struct gs_check_hash) - 1;
-    return exported->length >= length && (memcmp(exported->bytes, hash_check(source, false).line, length) == 0 ||
-                                          memcmp(exported->bytes, hash_check(source, true).line, length) == 0);
-}
-
-/* An export has written the check to both files. The copy that was edited since then applies. */
-static int choose_check(struct reader *reader, const struct entry *entry, const char *lua,
-                        const struct gs_buffer *exported, struct gs_buffer *definition) {
-    struct gs_schema_folder *folder = reader->folder;
-    const struct gs_slice name = gs_characters_of("check");
-    const struct gs_slice member = gs_items_find(gs_contents_of(definition), name);
-    int error = 0;
-    if (member.length == 0) {
-        error = entry->has_lua ? warn(folder, GS_FILE_TYPE, entry, "remains the check, although",
-                                      "the JSON file no longer has the member \"check\"")
-                               : 0;
-    } else if (has_hash(gs_item_text(member), exported)) {
-        gs_items_set(definition, name, (struct gs_slice){0});
-        error = definition->failed != 0 || entry->has_lua
-                    ? definition->failed
-                    : warn(folder, GS_FILE_TYPE, entry, "was deleted, so the type has no check;",
-                           "delete the .exported file to use the copy in the JSON file");
-    } else if (entry->has_lua) {
-        struct gs_buffer text = {0};
-        const bool is_unedited =
-            gs_file_read(lua, GS_SCHEMA_FILE_BYTES_MAX, &text, NULL) == 0 && has_hash(gs_contents_of(&text), exported);
-        gs_buffer_close(&text);
-        if (is_unedited) {
-            return warn_unused(folder, GS_FILE_TYPE, entry, "the member \"check\" of the JSON file was edited");
-        }
-    }
-    return error != 0 || !entry->has_lua ? error : add_source(reader, lua, definition, name);
-}
-
-/* A Lua file that differs may be an edited export, so that also goes to standard error, where a script shows it. */
-static int warn_of_two_checks(struct gs_schema_folder *folder, const struct entry *entry, const char *lua,
-                              struct gs_slice inline_check) {
-    struct gs_buffer text = {0};
-    const bool differs = gs_file_read(lua, GS_SCHEMA_FILE_BYTES_MAX, &text, NULL) == 0 &&
-                         !gs_schema_text_same_source(inline_check, gs_contents_of(&text));
-    gs_buffer_close(&text);
-    const int error = warn_unused(folder, GS_FILE_TYPE, entry, "the JSON file has the member \"check\"");
-    return error != 0 || !differs
-               ? error
-               : gs_schema_folder_say(folder, &folder->traps,
-                                      "%s:1: this check is not in force, and differs from the one that is; to use it, "
-                                      "remove the member \"check\" from %s.json, or else delete this file",
-                                      lua, (const char *)entry->name.bytes);
-}
-
-/* `json` and `lua` are the paths of the entry's files. Release 0.3 ignores Lua files, so an inline check wins unless an
- * export wrote both. */
+/* `json` and `lua` are the paths of the entry's files. */
 static int read_type(struct reader *reader, const struct entry *entry, const char *json, const char *lua,
-                     struct gs_schema_folder *folder, struct gs_buffer *definition) {
-    struct gs_problem *problem = &reader->problem;
-    char path[PATH_MAX];
-    int error = read_object(json, "{\"fields\":{\"/gold\":{\"type\":\"counter\"}}}", definition, problem);
-    if (error == 0) {
-        error = gs_schema_folder_path(reader->directory, GS_FILE_TYPE, entry->name, GS_EXPORTED_SUFFIX, path, problem);
-    }
-    if (error == 0 && access(path, F_OK) == 0) {
-        struct gs_buffer exported = {0};
-        error = gs_file_read(path, GS_SCHEMA_FILE_BYTES_MAX, &exported, problem);
-        error = error != 0 ? error : choose_check(reader, entry, lua, &exported, definition);
-        gs_buffer_close(&exported);
-        return error;
-    }
-    if (error != 0 || !entry->has_lua) {
-        return error;
-    }
-    return gs_map_get(gs_contents_of(definition), "check").length > 0
-               ? warn_of_two_checks(folder, entry, lua, gs_map_text(gs_contents_of(definition), "check"))
-               : add_source(reader, lua, definition, gs_characters_of("check"));
+                     struct gs_buffer *definition) {
+    const int error =
+        read_object(json, "{\"fields\":{\"/gold\":{\"type\":\"counter\"}}}", definition, &reader->problem);
+    return error != 0 || !entry->has_lua ? error : add_source(reader, lua, definition, gs_characters_of("check"));
 }
 
 /* An invalid file fails the whole directory, because it concerns every action. */
@@ -514,7 +439,7 @@ static int read_entry(struct reader *reader, enum gs_file_kind kind, const struc
         error = gs_schema_folder_path(reader->directory, kind, entry->name, ".lua", lua, &reader->problem);
     }
     if (error == 0 && kind == GS_FILE_TYPE) {
-        error = read_type(reader, entry, json, lua, folder, &definition);
+        error = read_type(reader, entry, json, lua, &definition);
     } else if (error == 0) {
         error = read_action(reader, entry->has_json ? json : NULL, entry->has_lua ? lua : NULL, &definition);
     }

@@ -1,8 +1,7 @@
 /* Reads a schema directory:
  *
  *     TYPE.json           the schema of an aggregate type
- *     TYPE.lua            its check (optional)
- *     TYPE.exported       the hash of the check that an export wrote to both files (optional)
+ *     TYPE.lua            its check (optional); a member "check" of TYPE.json must have the same text
  *     actions/NAME.lua    the source of an action
  *     actions/NAME.json   its `players`, `args`, `result`, `keys`, `oneKeyForm`, `storedIn` and `redraw` (optional)
  *     actions/gs.all.json the `oneKeyForm` of every action that has none of its own (optional)
@@ -78,11 +77,12 @@ struct gs_schema_folder {
     bool has_revisions;    /* the folder is from a node, and the deployment can be a revision */
     bool reads_tables;     /* some action uses ctx.data */
     bool skips_data; /* a file in data/ is no table, but could be one with other `shards`; the last note says so */
-    struct gs_schema_messages warnings; /* a sentence for each source that is unused or ambiguous */
-    struct gs_schema_messages ignored;  /* the paths of files that are no sources, such as README.md */
-    struct gs_schema_messages notes;    /* how the files and cells in data/ were interpreted */
-    struct gs_schema_messages traps;    /* advice about a line of a file, on which --strict fails */
-    struct gs_schema_messages errors;   /* mistakes that give a wrong result; each one stops the deployment */
+    struct gs_schema_messages warnings;  /* a sentence for each source that is unused or ambiguous */
+    struct gs_schema_messages misplaced; /* the paths of files that resemble sources, but are not read */
+    struct gs_schema_messages ignored;   /* the paths of files that are no sources, such as README.md */
+    struct gs_schema_messages notes;     /* how the files and cells in data/ were interpreted */
+    struct gs_schema_messages traps;     /* advice about a line of a file, on which --strict fails */
+    struct gs_schema_messages errors;    /* mistakes that give a wrong result; each one stops the deployment */
 };
 
 /* Reads `directory` into `folder`, which must be closed even after an error. Returns 0, GS_EIO, GS_ETOOBIG, GS_ENOMEM,
@@ -114,8 +114,8 @@ static inline const char *gs_schema_file_label(const struct gs_schema_file *file
 
 /* Returns "", "actions/", "lib/" or "data/". */
 const char *gs_schema_folder_subdirectory(enum gs_file_kind kind);
-/* Writes the path of a file, whose `suffix` is, for example, ".lua". Returns 0, or GS_EINVAL if the name is invalid or
- * the path is too long. */
+/* Writes the path of a file, whose `suffix` is, for example, ".lua". If the file exists with capitals in that suffix,
+ * it is that file's path. Returns 0, or GS_EINVAL if the name is invalid or the path is too long. */
 int gs_schema_folder_path(const char *directory, enum gs_file_kind kind, struct gs_slice name, const char *suffix,
                           char ret_path[PATH_MAX], struct gs_problem *problem);
 
@@ -123,19 +123,12 @@ int gs_schema_folder_path(const char *directory, enum gs_file_kind kind, struct 
 void gs_schema_folder_complete(const struct gs_schema_folder *folder, struct gs_buffer *members);
 
 #define GS_ALL_ACTIONS_NAME "gs.all" /* no action can have this name, and an older command rejects the file */
-#define GS_EXPORTED_SUFFIX ".exported"
 #define GS_TABLE_LIST_NAME ".tables"
 
 /* Writes the path of data/.tables. Unless `lines` is NULL or the file is absent, reads it into that empty buffer.
  * Returns 0, GS_EINVAL or GS_EIO. */
 int gs_schema_folder_table_list(const char *directory, char ret_path[PATH_MAX], struct gs_buffer *lines,
                                 struct gs_problem *problem);
-
-/* The content of TYPE.exported: the SHA-256 of a check with LF for CRLF, in hexadecimal, and a line feed. */
-struct gs_check_hash {
-    char line[65];
-};
-struct gs_check_hash gs_schema_folder_hash_check(struct gs_slice source);
 
 /* Summarizes the names, sizes and modification times of the files that the reader would read or warn about. */
 struct gs_folder_stamp {

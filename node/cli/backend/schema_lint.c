@@ -1,11 +1,13 @@
 #include "node/cli/backend/schema_lint.h"
 
+#include "node/base/clock.h"
 #include "node/base/items.h"
 #include "node/cli/backend/schema_catalog.h"
 #include "node/cli/backend/schema_location.h"
 #include "node/cli/backend/schema_type_lint.h"
 #include "node/model/action.h"
 #include "node/script/analysis/lint.h"
+#include "node/service/actions/analysis.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -16,6 +18,8 @@ struct linter {
     const char *directory;
     struct gs_schema_folder *folder;
     const struct gs_schema_folder *kept;
+    struct gs_analysis *request; /* NULL for a directory */
+    struct gs_problem *problem;  /* of a request */
     struct gs_scripts *scripts;
     struct gs_lint_cache cache;
     struct gs_lint_catalog catalog;
@@ -31,9 +35,17 @@ static bool lists_action(const struct gs_schema_folder *folder, struct gs_slice 
     return false;
 }
 
+/* A single action may name anything, because its request cannot bring other definitions along. */
+static bool is_in_manifest(const struct gs_analysis *request, const char *kind, struct gs_slice name) {
+    return request != NULL && (request->manifest.length == 0 ||
+                               gs_items_find(gs_map_get(gs_map_get(request->manifest, "own"), kind), name).length > 0 ||
+                               gs_items_find(gs_map_get(gs_map_get(request->manifest, "kept"), kind), name).length > 0);
+}
+
 static bool has_action(const void *context, struct gs_slice name) {
     const struct linter *linter = context;
-    return lists_action(linter->folder, name) || lists_action(linter->kept, name);
+    return lists_action(linter->folder, name) || lists_action(linter->kept, name) ||
+           is_in_manifest(linter->request, "actions", name);
 }
 
 /* A member of a nested map, such as "stats.attack", may be in the column "stats". The columns of a table without a file
@@ -57,7 +69,8 @@ static bool has_column(const void *context, struct gs_slice name, struct gs_slic
     }
     char text[NAME_MAX + 1];
     (void)snprintf(text, sizeof text, "%.*s", (int)name.length, (const char *)name.bytes);
-    return linter->kept != NULL && gs_schema_folder_find_table(linter->kept, text) != NULL;
+    return (linter->kept != NULL && gs_schema_folder_find_table(linter->kept, text) != NULL) ||
+           is_in_manifest(linter->request, "tables", name);
 }
 
 /* A type needs no schema, so this must not match two deliberate names. Those tend to be short (chat, cheat), or to
@@ -139,19 +152,57 @@ static const char *find_mistake(const struct gs_declaration *declaration, const 
     return rule->min.length == 0 ? "has no \"min\", so a player can pass a negative number" : NULL;
 }
 
-/* `pointer` locates the declaration in the file at `path`. */
-static int lint_declaration(struct gs_schema_folder *folder, const char *path, struct gs_buffer *pointer,
+/* Reports a finding about the member of a definition at `pointer`. An error ends a request with GS_EINVAL. */
+static int report_member(struct linter *linter, const struct gs_schema_file *file, struct gs_slice pointer,
+                         bool is_error, const char *text) {
+    struct gs_schema_folder *folder = linter->folder;
+    char path[PATH_MAX];
+    if (linter->request != NULL) {
+        (void)snprintf(path, sizeof path, "%.*s", (int)pointer.length, (const char *)pointer.bytes);
+        return is_error ? gs_problem_set(linter->problem, GS_EINVAL, path, "%s", text) : 0;
+    }
+    (void)gs_schema_folder_path(linter->directory, file->kind, gs_characters_of(file->name), ".json", path, NULL);
+    return gs_schema_folder_say(folder, is_error ? &folder->errors : &folder->traps, "%s:%lu: %s", path,
+                                gs_schema_locate_member(path, pointer), text);
+}
+
+/* The same for a line of code. */
+static int report_line(struct linter *linter, const struct gs_schema_file *file,
+                       const struct gs_lint_finding *finding) {
+    struct gs_schema_folder *folder = linter->folder;
+    const bool is_library = finding->library.length > 0;
+    const struct gs_slice name = is_library ? finding->library : gs_characters_of(file->name);
+    char path[PATH_MAX];
+    if (linter->request == NULL) {
+        (void)gs_schema_folder_path(linter->directory, is_library ? GS_FILE_LIBRARY : file->kind, name,
+                                    file->has_inline_check ? ".json" : ".lua", path, NULL);
+        return gs_schema_folder_say(folder, finding->is_error ? &folder->errors : &folder->traps, "%s%s%d: %s", path,
+                                    file->has_inline_check ? ", /check, line " : ":", finding->line, finding->text);
+    }
+    if (!finding->is_error) {
+        return 0;
+    }
+    linter->request->line = (uint32_t)finding->line;
+    (void)snprintf(path, sizeof path, "/lib/%.*s", (int)name.length, (const char *)name.bytes);
+    return is_library ? gs_problem_set(linter->problem, GS_EINVAL, path, "library \"%s\", line %d: %s",
+                                       path + strlen("/lib/"), finding->line, finding->text)
+                      : gs_problem_set(linter->problem, GS_EINVAL, file->kind == GS_FILE_ACTION ? "/source" : "/check",
+                                       "line %d: %s", finding->line, finding->text);
+}
+
+static int lint_declaration(struct linter *linter, const struct gs_schema_file *file, struct gs_buffer *pointer,
                             const struct gs_declaration *declaration, const struct gs_lint_argument *use) {
     const char *mistake = find_mistake(declaration, use);
-    const char *trap = mistake == NULL && use->magnitude >= GS_LINT_BOUND_MAX /* an id may need such a range */
-                           ? "has such a wide range that a product can wrap around; narrow \"min\" and \"max\""
-                           : mistake;
     const size_t length = pointer->length;
-    int error = trap == NULL ? 0
-                             : gs_schema_folder_say(folder, mistake != NULL ? &folder->errors : &folder->traps,
-                                                    "%s:%lu: the argument %.*s %s", path,
-                                                    gs_schema_locate_member(path, gs_contents_of(pointer)),
-                                                    (int)use->path.length, (const char *)use->path.bytes, trap);
+    int error = 0;
+    if (mistake != NULL || use->magnitude >= GS_LINT_BOUND_MAX) { /* An id may need such a range. */
+        char text[PATH_MAX];
+        (void)snprintf(text, sizeof text, "the argument %.*s %s", (int)use->path.length, (const char *)use->path.bytes,
+                       mistake != NULL
+                           ? mistake
+                           : "has such a wide range that a product can wrap around; narrow \"min\" and \"max\"");
+        error = report_member(linter, file, gs_contents_of(pointer), mistake != NULL, text);
+    }
     for (uint32_t i = 0; i <= declaration->count && error == 0; i++) {
         const struct gs_declaration *part = i < declaration->count ? &declaration->members[i] : declaration->items;
         if (part == NULL) {
@@ -159,7 +210,7 @@ static int lint_declaration(struct gs_schema_folder *folder, const char *path, s
         }
         gs_buffer_text(pointer, use->path.bytes != NULL && declaration->members != NULL ? "/members" : "");
         gs_path_write(&(struct gs_path){.depth = 1, .names = &part->rule.declared}, pointer);
-        error = lint_declaration(folder, path, pointer, part, i < declaration->count ? &use->members[i] : use->items);
+        error = lint_declaration(linter, file, pointer, part, i < declaration->count ? &use->members[i] : use->items);
         pointer->length = length;
     }
     return error;
@@ -167,20 +218,15 @@ static int lint_declaration(struct gs_schema_folder *folder, const char *path, s
 
 static int lint_declarations(struct linter *linter, const struct gs_schema_file *file,
                              const struct gs_declaration *root, const struct gs_lint *lint) {
-    struct gs_schema_folder *folder = linter->folder;
-    char path[PATH_MAX];
-    if (gs_schema_folder_path(linter->directory, file->kind, gs_characters_of(file->name), ".json", path, NULL) != 0) {
-        return 0;
-    }
     if (root->kinds == 0 && lint->uses_arguments) {
-        return gs_schema_folder_say(folder, &folder->errors,
-                                    "%s:%lu: the action uses its arguments but has no \"args\", so a player can pass "
-                                    "anything; declare each argument, with \"min\" and \"max\" for a number",
-                                    path, gs_schema_locate_member(path, gs_characters_of("/players")));
+        return report_member(
+            linter, file, gs_characters_of("/players"), true,
+            "the action uses its arguments but has no \"args\", so a player can pass anything; declare "
+            "each argument, with \"min\" and \"max\" for a number");
     }
     struct gs_buffer pointer = {0};
     gs_buffer_text(&pointer, "/args");
-    const int error = root->kinds != 0 ? lint_declaration(folder, path, &pointer, root, &lint->arguments) : 0;
+    const int error = root->kinds != 0 ? lint_declaration(linter, file, &pointer, root, &lint->arguments) : 0;
     gs_buffer_close(&pointer);
     return error;
 }
@@ -218,7 +264,6 @@ static int describe(const struct gs_declaration *declaration, bool is_for_player
 }
 
 static int lint_source(struct linter *linter, const struct gs_schema_file *file, struct gs_lint *lint) {
-    struct gs_schema_folder *folder = linter->folder;
     static const struct gs_lint_finding incomplete = {
         .line = 1,
         .text = "the analysis is incomplete, because it has reached its limit of work; simplify the code, or add \"-- "
@@ -226,16 +271,7 @@ static int lint_source(struct linter *linter, const struct gs_schema_file *file,
     lint->catalog = &linter->catalog;
     int error = gs_script_lint(linter->scripts, lint, &linter->arena);
     for (uint32_t i = 0; i < lint->finding_count + lint->is_incomplete && error == 0; i++) {
-        const struct gs_lint_finding *finding = i < lint->finding_count ? &lint->findings[i] : &incomplete;
-        const bool is_library = finding->library.length > 0;
-        char path[PATH_MAX];
-        if (gs_schema_folder_path(linter->directory, is_library ? GS_FILE_LIBRARY : file->kind,
-                                  is_library ? finding->library : gs_characters_of(file->name),
-                                  file->has_inline_check ? ".json" : ".lua", path, NULL) == 0) {
-            error =
-                gs_schema_folder_say(folder, finding->is_error ? &folder->errors : &folder->traps, "%s%s%d: %s", path,
-                                     file->has_inline_check ? ", /check, line " : ":", finding->line, finding->text);
-        }
+        error = report_line(linter, file, i < lint->finding_count ? &lint->findings[i] : &incomplete);
     }
     return error;
 }
@@ -267,23 +303,51 @@ static int lint_action(struct linter *linter, const struct gs_schema_file *file)
                : lint_declarations(linter, file, &action.arguments, &lint);
 }
 
-int gs_schema_lint(const char *directory, const struct gs_schema_folder *kept, struct gs_schema_folder *folder) {
-    struct linter linter = {.directory = directory, .folder = folder, .kept = kept};
-    int error = gs_scripts_open(NULL, &linter.scripts);
-    error = error != 0 ? error : gs_schema_catalog_make(folder, &linter.cache.arena, &linter.catalog);
-    for (uint32_t i = 0; i < folder->count && error == 0; i++) {
-        const struct gs_schema_file *file = &folder->files[i];
-        struct gs_lint check = {.source = gs_map_text(file->definition, "check"),
-                                .checked_type = gs_characters_of(file->name)};
-        if (file->error == NULL && file->kind == GS_FILE_ACTION) {
-            error = lint_action(&linter, file);
-        } else if (check.source.length > 0) {
-            error = lint_source(&linter, file, &check);
-        }
-        error = error != 0 || file->kind != GS_FILE_TYPE ? error : gs_schema_type_lint(directory, file, folder);
-        gs_arena_close(&linter.arena);
+static int lint_file(struct linter *linter, const struct gs_schema_file *file) {
+    if (file->kind == GS_FILE_ACTION) {
+        return file->error == NULL ? lint_action(linter, file) : 0;
     }
-    gs_arena_close(&linter.cache.arena);
-    gs_scripts_close(linter.scripts);
+    struct gs_lint check = {.source = gs_map_text(file->definition, "check"),
+                            .checked_type = gs_characters_of(file->name)};
+    const int error = check.source.length > 0 ? lint_source(linter, file, &check) : 0;
+    return error != 0 || linter->request != NULL ? error : gs_schema_type_lint(linter->directory, file, linter->folder);
+}
+
+static int lint_folder(struct linter *linter) {
+    struct gs_analysis *request = linter->request;
+    int error = gs_scripts_open(NULL, &linter->scripts);
+    error = error != 0 ? error : gs_schema_catalog_make(linter->folder, &linter->cache.arena, &linter->catalog);
+    if (error == 0 && request != NULL) {
+        gs_scripts_set_clock(linter->scripts, gs_busy_us);
+    }
+    for (uint32_t i = 0; i < linter->folder->count && error == 0; i++) {
+        if (request != NULL) {
+            request->failed = i;
+        }
+        if (request == NULL || (request->items[i].is_new && gs_mono_ms() < request->end_mono_ms)) {
+            error = lint_file(linter, &linter->folder->files[i]);
+        }
+        gs_arena_close(&linter->arena);
+    }
+    gs_arena_close(&linter->cache.arena);
+    gs_scripts_close(linter->scripts);
     return error;
+}
+
+int gs_schema_lint(const char *directory, const struct gs_schema_folder *kept, struct gs_schema_folder *folder) {
+    return lint_folder(&(struct linter){.directory = directory, .folder = folder, .kept = kept});
+}
+
+int gs_schema_lint_request(struct gs_analysis *analysis, struct gs_problem *problem) {
+    struct gs_schema_folder folder = {0};
+    int error = 0;
+    for (uint32_t i = 0; i < analysis->count && error == 0; i++) {
+        const struct gs_analyzed *item = &analysis->items[i];
+        error = gs_schema_folder_add(&folder, item->is_action ? GS_FILE_ACTION : GS_FILE_TYPE, item->name,
+                                     item->definition);
+    }
+    error =
+        error != 0 ? error : lint_folder(&(struct linter){.folder = &folder, .request = analysis, .problem = problem});
+    gs_schema_folder_close(&folder);
+    return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "%s", gs_error_message(error)) : error;
 }

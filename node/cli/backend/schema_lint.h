@@ -10,4 +10,9 @@
  * GS_ENOMEM. */
 int gs_schema_lint(const char *directory, const struct gs_schema_folder *kept, struct gs_schema_folder *folder);
 
+struct gs_analysis;
+/* The same for the definitions of a request to the node (node/service/actions/analysis.h). Returns 0, GS_ENOMEM, or
+ * GS_EINVAL for the first error, whose field is a member of its definition. */
+int gs_schema_lint_request(struct gs_analysis *analysis, struct gs_problem *problem);
+
 #endif

@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { REQUEST_S = 30, SCAN_S = 10 /* for each changed schema */ };
+enum { REQUEST_S = 30, SCAN_S = 10 /* for each changed schema */, ANALYSIS_S = 30 };
 
 static struct gs_slice response_of(const struct gs_schema_client *client) {
     return gs_contents_of(&client->response);
@@ -203,7 +203,7 @@ static bool switch_to(struct gs_schema_client *client, const struct gs_deploymen
                       struct gs_slice manifest) {
     const struct gs_schema_folder *removed = deployment->removed;
     struct gs_buffer body = {0};
-    uint32_t seconds = REQUEST_S;
+    uint32_t seconds = REQUEST_S + ANALYSIS_S;
     gs_json_object(&body, NULL);
     gs_json_slice(&body, "manifest", manifest);
     if (deployment->returns_to.length > 0) {

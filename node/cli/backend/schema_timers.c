@@ -2,7 +2,6 @@
 
 #include "node/base/clock.h"
 #include "node/base/items.h"
-#include "node/base/system/terminal.h"
 #include "node/model/action.h"
 
 #include <stdio.h>
@@ -19,6 +18,8 @@ struct risk {
 };
 
 struct scan {
+    struct gs_schema_folder *report;
+    struct gs_schema_messages *broken; /* one of its lists */
     struct gs_arena arena;
     struct risk *risks;
     uint32_t count;
@@ -71,15 +72,16 @@ static void check_timer(struct scan *scan, struct gs_slice timer) {
             const struct gs_slice type = gs_map_text(timer, "aggregateType");
             const struct gs_slice id = gs_map_text(timer, "aggregateId");
             const struct gs_slice key = gs_map_text(timer, "key");
-            gs_print("warning: the pending timer %.*s/%.*s/%.*s would fail: %s%s%s%s %s\n", (int)type.length,
-                     (const char *)type.bytes, (int)id.length, (const char *)id.bytes, (int)key.length,
-                     (const char *)key.bytes, gs_schema_file_label(risk->file), risk->file->name,
-                     problem.field[0] != '\0' ? ": argument " : "", problem.field, problem.detail);
+            (void)gs_schema_folder_say(
+                scan->report, scan->broken, "the pending timer %.*s/%.*s/%.*s would fail: %s%s%s%s %s",
+                (int)type.length, (const char *)type.bytes, (int)id.length, (const char *)id.bytes, (int)key.length,
+                (const char *)key.bytes, gs_schema_file_label(risk->file), risk->file->name,
+                problem.field[0] != '\0' ? ": argument " : "", problem.field, problem.detail);
         }
     }
 }
 
-static bool read_timers(struct gs_schema_client *client, struct scan *scan, uint32_t *warning_count) {
+static bool read_timers(struct gs_schema_client *client, struct scan *scan) {
     const uint64_t end_ms = gs_mono_ms() + SCAN_MS;
     char target[512] = "/timers?limit=1000";
     for (;;) {
@@ -95,9 +97,9 @@ static bool read_timers(struct gs_schema_client *client, struct scan *scan, uint
             return true;
         }
         if (gs_mono_ms() >= end_ms) {
-            gs_print("warning: the time limit ended the check of pending timers at %.*s\n", (int)next.length,
-                     (const char *)next.bytes);
-            *warning_count += 1;
+            (void)gs_schema_folder_say(scan->report, &scan->report->warnings,
+                                       "the time limit ended the check of pending timers at %.*s", (int)next.length,
+                                       (const char *)next.bytes);
             return true;
         }
         (void)snprintf(target, sizeof target, "/timers?limit=1000&cursor=%.*s", (int)next.length,
@@ -106,19 +108,20 @@ static bool read_timers(struct gs_schema_client *client, struct scan *scan, uint
 }
 
 bool gs_schema_timers_check(struct gs_schema_client *client, const struct gs_deployment *deployment,
-                            uint32_t *warning_count) {
-    struct scan scan = {0};
+                            struct gs_schema_folder *report) {
+    const bool is_accepted = client->is_forced || deployment->returns_to.length > 0;
+    struct scan scan = {.report = report, .broken = is_accepted ? &report->warnings : &report->errors};
     scan.risks = gs_arena_alloc(&scan.arena, ((size_t)deployment->stored->count + 1) * sizeof *scan.risks);
     if (scan.risks == NULL) {
         return gs_schema_client_fail(client, "out of memory");
     }
     list_risks(deployment, &scan);
-    const bool is_ok = scan.count == 0 || read_timers(client, &scan, warning_count);
+    const bool is_ok = scan.count == 0 || read_timers(client, &scan);
     for (const struct risk *risk = scan.risks; risk < scan.risks + scan.count; risk++) {
-        *warning_count += risk->broken > 0 ? 1 : 0;
         if (risk->broken > NAMED_MAX) {
-            gs_print("warning: %llu more timers of %s%s would fail\n", (unsigned long long)(risk->broken - NAMED_MAX),
-                     gs_schema_file_label(risk->file), risk->file->name);
+            (void)gs_schema_folder_say(report, scan.broken, "%llu more timers of %s%s would fail",
+                                       (unsigned long long)(risk->broken - NAMED_MAX), gs_schema_file_label(risk->file),
+                                       risk->file->name);
         }
     }
     gs_arena_close(&scan.arena);

@@ -4,9 +4,10 @@
 
 #include "node/cli/backend/schema_revision.h"
 
-/* Prints a warning for the first timers that each definition would break, and adds their number to `*warning_count`.
- * It reads the timers only if a change can affect them. On failure, it returns false and sets the client's `error`. */
+/* Names the first timers that each definition would break in the `errors` of `report`, or in its `warnings` for a
+ * rollback or a forced deployment. It reads the timers only if a change can affect them. On failure, it returns false
+ * and sets the client's `error`. */
 bool gs_schema_timers_check(struct gs_schema_client *client, const struct gs_deployment *deployment,
-                            uint32_t *warning_count);
+                            struct gs_schema_folder *report);
 
 #endif

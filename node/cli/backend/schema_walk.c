@@ -1,8 +1,8 @@
+#define _GNU_SOURCE /* FNM_CASEFOLD */
 #include "node/cli/backend/schema_walk.h"
 
 #include "node/base/items.h"
 
-#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fnmatch.h>
@@ -31,7 +31,7 @@ struct level {
 #define MATCHES(name, ...) matches(name, (const char *const[]){__VA_ARGS__, NULL})
 
 static bool matches(const char *name, const char *const *patterns) {
-    while (*patterns != NULL && fnmatch(*patterns, name, 0) != 0) {
+    while (*patterns != NULL && fnmatch(*patterns, name, FNM_CASEFOLD) != 0) {
         patterns++;
     }
     return *patterns != NULL;
@@ -44,7 +44,7 @@ static bool is_hidden(const char *name, bool may_be_type) {
                (may_be_type && MATCHES(name, "test.sh")); /* see init.c */
     }
     return !may_be_type || MATCHES(name, ".#*", "._*", ".luarc.json") ||
-           !MATCHES(name, ".?*.json", ".?*.lua", ".?*" GS_EXPORTED_SUFFIX, "..json", "..lua");
+           !MATCHES(name, ".?*.json", ".?*.lua", "..json", "..lua");
 }
 
 /* Returns why a file is not read, or NULL if it is a source. */
@@ -56,7 +56,7 @@ static const char *find_reason(const struct walk *walk, const char *name, bool i
                                              : "only the subdirectories actions/, lib/ and data/ are read";
     }
     if (walk->kind == GS_FILE_TABLE) {
-        return MATCHES(name, "*.[cC][sS][vV]", "*.json") ? NULL : "its name does not end with .csv or .json";
+        return MATCHES(name, "*.csv", "*.json") ? NULL : "its name does not end with .csv or .json";
     }
     if (!MATCHES(name, "*.lua") && (is_library || !MATCHES(name, "*.json"))) {
         return is_library ? "its name does not end with .lua" : "its name does not end with .json or .lua";
@@ -65,16 +65,12 @@ static const char *find_reason(const struct walk *walk, const char *name, bool i
 }
 
 static bool resembles_source(const struct walk *walk, const char *name) {
-    char lower[NAME_MAX + 1] = "";
-    for (size_t i = 0; name[i] != '\0' && i < NAME_MAX; i++) {
-        lower[i] = (char)tolower((unsigned char)name[i]);
-    }
-    if (MATCHES(lower, "*.md", "*.bak", "*.orig", "readme*", "license*", "thumbs.db", "desktop.ini")) {
+    if (MATCHES(name, "*.md", "*.bak", "*.orig", "readme*", "license*", "thumbs.db", "desktop.ini")) {
         return false;
     }
     return walk->kind == GS_FILE_ACTION || walk->kind == GS_FILE_LIBRARY ||
-           (walk->kind == GS_FILE_TABLE && MATCHES(lower, "*.csv")) ||
-           MATCHES(lower, "*.lua*", "*.json*", "*.yaml", "*.yml", "*.toml");
+           (walk->kind == GS_FILE_TABLE && MATCHES(name, "*.csv")) ||
+           MATCHES(name, "*.lua*", "*.json*", "*.yaml", "*.yml", "*.toml");
 }
 
 static int report(const struct walk *walk, enum gs_file_role role, const char *reason) {
@@ -112,9 +108,6 @@ static int visit_entry(struct walk *walk, const struct level *parent, const char
     }
     if (stat(walk->path, &level.status) == 0 && S_ISDIR(level.status.st_mode)) {
         return name[0] == '.' || is_listed_elsewhere(walk, &level) ? 0 : list(walk, &level);
-    }
-    if (walk->kind == GS_FILE_TYPE && !is_nested && MATCHES(name, "*" GS_EXPORTED_SUFFIX)) {
-        return report(walk, GS_ROLE_HASH, NULL);
     }
     const char *reason = find_reason(walk, name, is_nested);
     return report(walk,

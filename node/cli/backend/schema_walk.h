@@ -6,7 +6,6 @@
 
 enum gs_file_role {
     GS_ROLE_SOURCE,    /* a .json, .lua or .csv file in its place */
-    GS_ROLE_HASH,      /* TYPE.exported */
     GS_ROLE_MISPLACED, /* probably meant as a source, but not read */
     GS_ROLE_FOREIGN    /* such as README.md */
 };

@@ -5,10 +5,12 @@
 #include "node/base/system/log.h"
 #include "node/cli/backend/schema_lint.h"
 #include "node/cli/backend/schema_revision.h"
+#include "node/cli/backend/schema_timers.h"
 #include "node/cli/development.h"
 #include "node/cli/files.h"
 
 #include <poll.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -71,7 +73,10 @@ static bool validate(struct gs_schema_watch *watch, struct gs_schema_client *cli
 /* Returns the record's line for one version of a definition. It is valid until the next call. */
 static const char *line_of(struct gs_schema_watch *watch, enum gs_file_kind kind, const char *name,
                            struct gs_slice content) {
-    (void)snprintf(watch->line, sizeof watch->line, "%.64s %s/%s%s\n", gs_schema_folder_hash_check(content).line,
+    uint8_t hash[crypto_hash_sha256_BYTES];
+    char hex[(2 * sizeof hash) + 1];
+    crypto_hash_sha256(hash, content.bytes, content.length);
+    (void)snprintf(watch->line, sizeof watch->line, "%s %s/%s%s\n", sodium_bin2hex(hex, sizeof hex, hash, sizeof hash),
                    watch->directory, gs_schema_folder_subdirectory(kind), name);
     return watch->line;
 }
@@ -116,8 +121,7 @@ static void save_record(struct gs_schema_watch *watch, const struct gs_schema_fo
 }
 
 /* Returns true if no file is invalid. */
-static bool log_outcome(struct gs_schema_watch *watch, const struct gs_schema_folder *before,
-                        const struct gs_deployment *deployment) {
+static bool log_outcome(const struct gs_schema_folder *before, const struct gs_deployment *deployment) {
     const struct gs_schema_folder *folder = deployment->folder;
     const struct gs_schema_folder *removed = deployment->removed;
     bool is_ok = true;
@@ -125,14 +129,14 @@ static bool log_outcome(struct gs_schema_watch *watch, const struct gs_schema_fo
         const struct gs_schema_file *file = &folder->files[i];
         const struct gs_schema_file *old = gs_schema_folder_find(before, file);
         if (file->error != NULL) {
-            is_ok = file->error[0] != '\0' && report(watch, file->error);
+            is_ok = false;
         } else if (old == NULL || old->error != NULL || gs_slice_compare(old->definition, file->definition) != 0) {
             gs_log(GS_LOG_INFO, "schema_applied", "%s%s: applied", gs_schema_file_label(file), file->name);
         }
     }
     for (uint32_t i = 0; i < folder->table_count; i++) {
         if (folder->tables[i].error != NULL) {
-            is_ok = report(watch, folder->tables[i].error);
+            is_ok = false;
         } else if (gs_revision_table_differs(before, &folder->tables[i])) {
             gs_log(GS_LOG_INFO, "schema_applied", "table %s: applied", folder->tables[i].name);
         }
@@ -144,6 +148,29 @@ static bool log_outcome(struct gs_schema_watch *watch, const struct gs_schema_fo
     for (uint32_t i = 0; i < removed->table_count; i++) {
         gs_log(GS_LOG_INFO, "schema_removed", "table %s: removed", removed->tables[i].name);
     }
+    return is_ok;
+}
+
+/* Returns false if an error stops the whole deployment. */
+static bool report_errors(struct gs_schema_watch *watch, const struct gs_schema_folder *folder) {
+    for (uint32_t i = 0; i < folder->count; i++) {
+        (void)(folder->files[i].error != NULL && report(watch, folder->files[i].error));
+    }
+    for (uint32_t i = 0; i < folder->table_count; i++) {
+        (void)(folder->tables[i].error != NULL && report(watch, folder->tables[i].error));
+    }
+    for (uint32_t i = 0; i < folder->errors.count; i++) {
+        (void)report(watch, folder->errors.texts[i]);
+    }
+    return folder->errors.count == 0;
+}
+
+static bool keeps_timers(struct gs_schema_client *client, const struct gs_deployment *deployment) {
+    struct gs_schema_folder found = {0};
+    const bool is_ok = gs_schema_timers_check(client, deployment, &found) &&
+                       (found.errors.count == 0 ||
+                        gs_schema_client_fail(client, "%s; cancel it, and save a file again", found.errors.texts[0]));
+    gs_schema_folder_close(&found);
     return is_ok;
 }
 
@@ -162,9 +189,10 @@ static bool apply(struct gs_schema_watch *watch, struct gs_schema_client *client
                     validate(watch, client, &stored, folder) &&
                     (list_removed(watch, before, &deployment, &removed) == 0 ||
                      gs_schema_client_fail(client, "out of memory")) &&
+                    keeps_timers(client, &deployment) &&
                     (folder->count + folder->table_count + removed.count + removed.table_count == 0 ||
                      gs_revision_deploy(client, &deployment, id));
-        is_ok = is_stored && log_outcome(watch, before, &deployment);
+        is_ok = is_stored && log_outcome(before, &deployment);
         gs_schema_folder_close(&stored);
         gs_schema_folder_close(&removed);
         if (!is_stored && !is_transient(client)) {
@@ -225,11 +253,7 @@ static enum gs_schema_load load(struct gs_schema_watch *watch, struct gs_folder_
         result = GS_SCHEMAS_LOADING;
     } else if (client.http == NULL || gs_schema_lint(client.directory, NULL, &folder) != 0) {
         (void)report(watch, "out of memory");
-    } else if (folder.errors.count > 0) {
-        for (uint32_t i = 0; i < folder.errors.count; i++) {
-            (void)report(watch, folder.errors.texts[i]);
-        }
-    } else {
+    } else if (report_errors(watch, &folder)) {
         log_warnings(&folder.warnings);
         log_warnings(&folder.notes);
         log_warnings(&folder.traps);

@@ -44,12 +44,16 @@
       Compiles and stores a Lua function. It takes effect in this region immediately, and in each other region when it
       arrives there. If regions store different definitions concurrently, one whole definition wins everywhere.
 
-      If the source does not compile, the problem has the `line`, and its `field` is `/source` or `/lib/NAME`. A
-      definition has at most 512 KiB, and a region accepts at most 1,000 actions.
+      The node rejects a changed definition that does not compile, or that has an error for which `schema apply` stops.
+      It compares the code with the stored schemas, but not with tables or other actions. The problem's `field` is a
+      member of the definition. For `/source` and `/lib/NAME`, it also has the `line`. A definition has at most 512 KiB,
+      and a region accepts at most 1,000 actions.
     parameters:
       - name: dryRun
         in: query
-        description: If `true`, the definition is validated and compiled, but not stored.
+        description: >-
+          If `true`, the definition is validated, but not stored. With `Prefer: handling=lenient`, its code is only
+          compiled.
         schema: {type: string, enum: ["true", "false"]}
     requestBody:
       required: true

@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/core/actions/definitions.h"
 #include "node/runtime/gateway/action_list.h"
+#include "node/service/actions/analysis.h"
 #include "node/service/admin/decision.h"
 #include "node/service/context.h"
 #include "node/service/handlers.h"
@@ -89,10 +90,14 @@ int gs_handle_delete_action(struct gs_request *request, struct gs_response *resp
     return await_stored(request, (struct gs_slice){0}, remove_action, fault);
 }
 
+static bool is_stored(const struct definitions *definitions) {
+    return definitions->stored.length > 0 && gs_value_same(definitions->stored, definitions->sent);
+}
+
 static int replace(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct definitions *definitions = request->state;
     const bool is_dry_run = gs_query_is(request, "dryRun", "true");
-    const bool changes = definitions->stored.length == 0 || !gs_value_same(definitions->stored, definitions->sent);
+    const bool changes = !is_stored(definitions);
     if (definitions->stored.length == 0 &&
         gs_action_list_count(gs_gateway_actions(request->service->gateway)) >= GS_ACTIONS_MAX) {
         return gs_problem_set(&fault->problem, GS_ETOOBIG, NULL, "there are already %d actions, which is the maximum",
@@ -107,6 +112,16 @@ static int replace(struct gs_request *request, struct gs_response *response, str
     return changes && !is_dry_run ? await_store(request, definitions->sent, fault) : 0;
 }
 
+/* A stored definition is not analyzed again, so a server can repeat its actions at each start. `schema apply` asks for
+ * a lenient dry run, because it analyzes the action itself, with the schemas of the same deployment. */
+static int analyze_if_new(struct gs_request *request, struct gs_response *, struct gs_fault *) {
+    const struct definitions *definitions = request->state;
+    const bool is_lenient =
+        gs_query_is(request, "dryRun", "true") && gs_slice_is(gs_request_preference(request, "handling"), "lenient");
+    return is_lenient || is_stored(definitions) ? gs_step_then(request, replace)
+                                                : gs_await_action_analysis(request, definitions->sent, replace);
+}
+
 int gs_handle_put_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice document = {0};
     struct gs_action_definition definition = {0};
@@ -117,5 +132,5 @@ int gs_handle_put_action(struct gs_request *request, struct gs_response *respons
         error =
             gs_action_try_compiling(request->service->scripts, &definition, gs_busy_us, &fault->line, &fault->problem);
     }
-    return error != 0 ? error : await_stored(request, document, replace, fault);
+    return error != 0 ? error : await_stored(request, document, analyze_if_new, fault);
 }

@@ -2,6 +2,7 @@
 #include "node/base/action_type.h"
 #include "node/base/items.h"
 #include "node/model/revision.h"
+#include "node/service/actions/analysis.h"
 #include "node/service/admin/decision.h"
 #include "node/service/context.h"
 #include "node/service/handlers.h"
@@ -240,7 +241,8 @@ static int list_schemas(struct gs_request *request, struct gs_response *response
     }
     deployment->plan.schemas = deployment->schemas;
     response->status = 204;
-    return attempt(request, response, fault);
+    return deployment->plan.returns_to.length > 0 ? attempt(request, response, fault)
+                                                  : gs_await_revision_analysis(request, manifest, attempt);
 }
 
 static int find_target(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

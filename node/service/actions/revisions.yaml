@@ -21,7 +21,8 @@
     summary: Switch to an uploaded revision
     description: >-
       Puts the definitions of a manifest in force atomically. `globalstate schema apply` and `schema rollback` send this
-      request after they have validated each action with a dry run and stored the parts.
+      request after they have validated each action with a dry run and stored the parts. Except in a rollback, the
+      node rejects a manifest whose own code has an error, as `PUT /actions/{name}` does.
     requestBody:
       required: true
       content:

@@ -6,7 +6,7 @@ from proxy import Response, apply_and_reply, delay, lose_request, lose_response,
 from support.players import player, player_id
 from support.waits import wait_for
 
-ADD = {"players": True, "source": """function run(ctx, args)
+ADD = {"players": True, "source": """function run(ctx, args) -- strict: accept
   if not args.by then return end
   if args.by == 0 then ctx.reject("nothing_to_add") end
   local id = ctx.player or args.id

@@ -18,7 +18,7 @@ from support.waits import wait_for, wait_for_progress
 
 PROGRAM, LIBRARY = sys.argv.pop(1), sys.argv.pop(1)
 # A call is uncertain until a second region confirms it, so the test can hold it in flight.
-ADD = {"players": True, "storedIn": 2, "source": """function run(ctx, args)
+ADD = {"players": True, "storedIn": 2, "source": """function run(ctx, args) -- strict: accept
   if ctx.read("stop", args.id) then ctx.reject("stopped") end
   ctx.change(args.type, args.id, {{op = "increment", path = "/n", by = args.by}})
   return {n = args.by}

@@ -58,6 +58,8 @@ ACTIONS = {
   return {turns = turns, item = item}""",
 }
 CALLED = ("spend", "open", "trade")
+ARGUMENTS = {"key": {"value": "string"}, "buyer": {"value": "string"},
+             "price": {"value": "integer", "min": 1, "max": 100}}
 
 
 class Contention(unittest.TestCase):
@@ -73,8 +75,8 @@ class Contention(unittest.TestCase):
         for name, body in ACTIONS.items():
             source = ('local add = require("heroes")\nfunction run(ctx, args)\n'
                       f'  local hero = ctx.read("hero", ctx.player){body}\nend')
-            answer = node.call("PUT", f"/actions/{name}",
-                               {"source": source, "lib": {"heroes": HEROES}, "players": name in CALLED})
+            members = {"players": True, "args": ARGUMENTS} if name in CALLED else {}
+            answer = node.call("PUT", f"/actions/{name}", {"source": source, "lib": {"heroes": HEROES}, **members})
             self.assertEqual(answer.status, 200, answer)
         wait_for_progress("all regions agree on the homes", lambda: all(
             each.call("GET", f"/schema/{kind}").json.get("homes", {}).get("agreed")

@@ -148,12 +148,12 @@ class Tables(unittest.TestCase):
         self.assertEqual(self.query("mobs", "drops.i3", 1), [rows[3]])
         self.assertIn("only the first 256 nested columns", self.query("mobs", "drops.i299", 1))
 
-    def test_misspelled_names_are_traps(self):
+    def test_misspelled_names_are_errors(self):
         done = apply(self.node, {"data/items.csv": "id,kind,a.b\nx,,\n", "data/more.json": [{"id": 1, "a": {}}],
                                  "actions/a.lua": action("""ctx.data("item", "kind", 1) ctx.data("items", "knd", 1)
             ctx.data("items", "kind", 1) ctx.data("items", "a.b", 1) ctx.data("more", "a.c", 1)
             ctx.data(args.name, "other", 1)""")}, "--dry-run", "--prune")
-        self.assertEqual([line.split("a.lua:")[1] for line in done.stderr.splitlines()],
+        self.assertEqual([line.split("a.lua:")[1] for line in done.stderr.splitlines() if line.startswith("error: ")],
                          ["2: the table item has no file in data/", "2: the table items has no column knd"])
 
     def test_a_bad_file_stores_nothing(self):

@@ -201,13 +201,17 @@ class Deployments(unittest.TestCase):
             ctx.schedule("hero", "h", "bell", "ring", {n = 1}, ctx.now + 3600000)""")}
         apply(self.node, game)
         wait_for("homes", lambda: result(self.node, "start") is None)
-        without = {name: text for name, text in game.items() if name != "actions/ring.lua"}
+        without = {"hero.json": HOMES}
         for files, text in (({**game, "actions/ring.json": {"args": {"n": {}, "m": {}}}}, "argument /m is missing"),
                             (without, "action ring is removed"), ({**game, "hero.json": {}}, "hero has no homes")):
-            done = apply(self.node, files, "--prune", "--strict")
-            self.assertRegex(done.stdout, f"warning: the pending timer hero/h/bell would fail: .*{text}")
+            done = apply(self.node, files, "--prune")
+            self.assertRegex(done.stderr, f"error: the pending timer hero/h/bell would fail: .*{text}")
             self.assertEqual((done.returncode, len(history(self.node))), (1, 1))
         self.assertNotIn("timer", apply(self.node, {**game, "actions/ring.json": {"args": {"n": {}}}}).stdout)
+        for done in (apply(self.node, without, "--prune", "--force"), apply(self.node, game),
+                     schema(self.node, "rollback")):
+            revision_of(done)
+        self.assertIn("warning: the pending timer hero/h/bell would fail: action ring is removed", done.stdout)
 
     def test_the_routes(self):
         contract = Contract(self.node.call("GET", "/openapi.json").json)
@@ -233,6 +237,18 @@ class Deployments(unittest.TestCase):
                          {"own": {"schemas": {"a": store(1)}}}):
             self.assertEqual(deploy(**manifest).status, 400, manifest)
         self.assertEqual(call("POST", "/revisions/parts", {"bytes": "?"}).status, 400)
+
+        def code(source, **members):
+            text = call("POST", "/revisions/parts", {"bytes": base64.b64encode(source.encode()).decode()})
+            return store({**members, "source": text.json["part"]})
+        closed = {"schemas": {"a": store({"closed": True})}}
+        for own, kept, words in (
+                ({"actions": {"z": code(action("return args.n"), players=True)}}, {}, "action z: the action uses its"),
+                ({"actions": {"z": code(action("return ctx.read('a', 'b').n"))}}, closed, "action z: line 2: the closed"),
+                ({"actions": {"z": code(action("return ctx.data('t')"))}}, {}, "action z: line 2: the table t has no"),
+                ({"schemas": {"a": store({"check": "function check() return oops end"})}}, {}, "schema a: line 1: ")):
+            refused = deploy(own=own, kept=kept)
+            self.assertEqual((refused.status, refused.json["detail"][:len(words)]), (400, words))
         call("PUT", "/state/purse/a", {"gold": 1})
         for fields in ({"/coins": {"type": "register", "was": "/gold"}}, {"/coins": {"type": "register"}}):
             revision_of(apply(self.node, {"purse.json": {"fields": fields}}))

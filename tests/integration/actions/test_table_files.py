@@ -172,7 +172,7 @@ class TableFiles(unittest.TestCase):
                             (b'[{"id": 1},\n{"id": 2},\n3]', "t.json:3: element 3 is not"),
                             (b'"sword"', "t.json:1: is not a JSON object")):
             self.assertIn(words, self.objections(reader | {"data/t.json": text}))
-        self.assertIn("t.JSON is not stored", self.objections(reader | {"data/t.JSON": b'["sword"]'}))
+        self.assertIn("t.JSON:1: element 1 is not", self.objections(reader | {"data/t.JSON": b'["sword"]'}))
 
     def test_a_capital_suffix_counts_where_an_action_would_lack_the_table(self) -> None:
         files = {"data/t.CSV": "id\na\n", "actions/a.lua": action('return {ctx.data("t").a, "players"}')}

@@ -20,7 +20,7 @@ PROGRAM = sys.argv.pop(1)
 EU, US, _ = REGIONS
 DAY = 86_400_000
 HOME = {"writes": "home"}
-SET = """function run(ctx, a)
+SET = """function run(ctx, a) -- strict: accept
   for i = 1, a.count or 1 do
     ctx.schedule(a.type or "hero", a.id, a.key or ("secret" .. i), a.action or "tick",
                  a.args or {id = a.id}, a.at or ctx.now + a.delay)
@@ -252,7 +252,7 @@ class OneRegion(unittest.TestCase):
 
     def test_a_timer_of_a_new_aggregate_deletes_it(self):
         define(self.node, "end", 'ctx.delete("hero", a.id)')
-        define(self.node, "spawn", 'local id = ctx.create("hero", {}) ctx.schedule("hero", id, "k", "end", {id=id}, 1)'
+        define(self.node, "spawn", 'local id = ctx.create("hero", {}) ctx.schedule("hero", id, "k", "end", {id=id}, 0)'
                                    " return id")
         id = succeed(self.node.call("POST", "/actions/spawn", {})).json["result"]
         wait_done(self.node, id)
@@ -483,7 +483,7 @@ class Restarts(unittest.TestCase):
                     ("lot", "homeless", "later")]
             for type, id, action in lots:
                 succeed(node.call("POST", "/actions/list", {"type": type, "id": id, "action": action}))
-            define(node, "changed", settle, args={})
+            define(node, "changed", "", args={})
             put_schema(node, "lot", {})
 
             def failures():

@@ -27,7 +27,8 @@ COUNT = """local id = ctx.player or args.id
 
 
 def function(body, **members):
-    return {"source": f"function run(ctx, args)\n{body}\nend", **members}
+    accept = " -- strict: accept" if members.get("players") else ""  # These players may pass anything.
+    return {"source": f"function run(ctx, args){accept}\n{body}\nend", **members}
 
 
 def define(node, name, body, **members):

@@ -14,7 +14,7 @@ from support.websocket import WebSocket
 PROGRAM = sys.argv.pop(1)
 EU, US, _ = REGIONS
 PAY = (op("require", "/gold", min=100, reason="poor"), increment("/gold", -100))
-BUY = """function run(ctx, args)
+BUY = """function run(ctx, args) -- strict: accept
   if args.checks and ctx.read("hero", args.id).gold < 100 then ctx.reject("too_poor") end
   ctx.change("hero", args.id, {{op = "require", path = "/gold", min = 100, reason = "poor"},
                                {op = "increment", path = "/gold", by = -100}})

@@ -16,7 +16,8 @@ PAY = """for _, id in ipairs({"rich", args.id}) do
 
 
 def define(node, name, body):
-    succeed(node.call("PUT", "/actions/" + name, {"source": f"function run(ctx, args)\n{body}\nend", "players": True}))
+    source = f"function run(ctx, args) -- strict: accept\n{body}\nend"
+    succeed(node.call("PUT", "/actions/" + name, {"source": source, "players": True}))
 
 
 def call(node, sub, action="deny", **args):

@@ -2,7 +2,6 @@
 
 usage: test_action_files.py GLOBALSTATE"""
 import contextlib
-import hashlib
 import json
 import os
 import pathlib
@@ -29,9 +28,10 @@ GAME = {
     "hero.json": '{"fields": {"/gold": {"type": "counter"}}}',
     "hero.lua": CHECK,
     "actions/earn.lua": EARN,
-    "actions/earn.json": '{"players": true, "args": {"hours": {}}, "result": {"paid": {"value": "integer"}}}',
+    "actions/earn.json": '{"players": true, "args": {"hours": {"value": "integer", "min": 0, "max": 99}},'
+                         ' "result": {"paid": {"value": "integer"}}}',
     "actions/ping.lua": 'function run() return "pöng" end\r\n',
-    "lib/pay.lua": "local rate = require 'rate'\nreturn function(hours) return hours * rate end\n",
+    "lib/pay.lua": "local rate = require 'rate'\nreturn function(hours) assert(hours ~= 13) return hours * rate end\n",
     "lib/rate.lua": "return 5\n",
 }
 EDITOR_FILES = dict.fromkeys(["actions/.#earn.lua", "actions/.earn.lua.swp", "actions/earn.lua~", "actions/4913",
@@ -140,12 +140,37 @@ class Apply(Case):
                 self.assertRegex(self.schema("apply", "game/", status=1), f"schema: game/{name}{message}")
         self.assertEqual(self.count_stored(), [0, 0])
 
-    def test_lua_files_beside_inline_checks_only_get_warnings(self):
-        self.write(GAME | {"hero.json": '{"check": "function check() end"}', "my notes.lua": CHECK})
-        output = self.schema("apply", "game")
-        self.assertIn("warning: hero.lua is not stored", output)
-        self.assertIn("warning: my notes.lua is not stored", output)
-        self.assertEqual(self.call("GET", "/schema/hero").json["check"], "function check() end")
+    def test_a_check_has_one_text(self):
+        self.write({"hero.json": '{"check": "function check() end"}'})
+        self.assertIn('game/hero.lua conflicts with the member "check"', self.schema("apply", "game", status=1))
+        self.assertEqual(self.count_stored(), [0, 0])
+        self.write({"hero.json": json.dumps({"check": CHECK.replace("\n", "\r\n")}), "hero.exported": "0" * 64})
+        self.schema("apply", "game", "--strict")
+        self.assertEqual(self.call("GET", "/schema/hero").json["check"], CHECK)
+
+    def test_files_as_users_save_them(self):
+        self.schema("apply", "game")
+        for change in (lambda name, text: (name.replace(".json", ".JSON").replace(".lua", ".Lua"), text),
+                       lambda name, text: (name, "\ufeff" + text.replace("\r", "").replace("\n", "\r\n"))):
+            shutil.rmtree(self.game)
+            self.write(files := dict(change(*each) for each in GAME.items()))
+            self.assertEqual(self.schema("apply", "game", "--prune", "--strict"), "0 applied, 3 unchanged\n")
+            self.assertIn("0 written", self.schema("export", "game"))
+            self.assertEqual(len([*self.game.rglob("*.*")]), len(files))
+        for name, other, encoding, message in [
+            *((name, name, "utf-16", f"{name}.*UTF-16") for name in GAME),
+            ("hero.json", "hero.json.txt", "utf-8", "would remove hero, because hero.json.txt is not read"),
+            ("actions/ping.lua", "Actions/ping.lua", "utf-8", "would remove action ping, because Actions/ping.lua"),
+            ("lib/rate.lua", "lib/pay.LUA", "utf-8", "lib/rate.lua does not exist"),
+        ]:
+            shutil.rmtree(self.game)
+            self.write({**GAME, other: GAME[name].encode(encoding)})
+            if other != name:
+                (self.game / name).unlink()
+            self.assertRegex(self.schema("apply", "game", "--prune", status=1), message)
+        self.write({"lib/rate.lua": GAME["lib/rate.lua"]})
+        self.assertIn("only in the case of its extension", self.schema("apply", "game", status=1))
+        self.assertEqual(self.count_stored(), [1, 2])
 
     def test_export(self):
         def parsed(files):
@@ -154,46 +179,22 @@ class Apply(Case):
         self.schema("apply", "game")
         self.assertIn("3 written", self.schema("export", "copy"))
         copy = self.home / "copy"
-        exported = {"hero.json": json.dumps({**json.loads(GAME["hero.json"]), "check": CHECK}),
-                    "hero.exported": hashlib.sha256(CHECK.encode()).hexdigest() + "\n"}
+        exported = GAME | {"hero.json": json.dumps({**json.loads(GAME["hero.json"]), "check": CHECK})}
+        del exported["hero.lua"]
         self.assertEqual(parsed({str(path.relative_to(copy)): path.read_bytes().decode()
-                                 for path in copy.rglob("*.*")}), parsed(GAME | exported))
+                                 for path in copy.rglob("*.*")}), parsed(exported))
         self.assertIn("0 written", self.schema("export", "game"))
         self.call("PUT", "/schema/hero", {})
         self.call("PUT", "/actions/earn", {"source": "function run() end", "players": False, "lib": {}})
         self.assertIn("2 written", self.schema("export", "game"))
         self.assertIn("0 applied, 3 unchanged", self.schema("apply", "game"))
 
-    def test_an_exported_json_file_keeps_the_check(self) -> None:
-        self.schema("apply", "game")
-        for directory in ("copy", "game"):
-            self.schema("export", directory)
-            self.call("PUT", "/schema/hero", {})
-            self.call("PUT", "/schema/hero", json.loads((self.home / directory / "hero.json").read_text()))
-            self.assertEqual(self.call("GET", "/schema/hero").json.get("check"), CHECK)
-            self.assertEqual(self.schema("apply", directory), "0 applied, 3 unchanged\n")
-
-    def test_the_edited_copy_of_an_exported_check_applies(self) -> None:
-        def applied(output: str) -> object:
-            self.assertRegex(self.schema("apply", "game"), output)
-            return self.call("GET", "/schema/hero").json.get("check")
-
-        self.schema("apply", "game")
+    def test_export_writes_a_check_to_an_existing_lua_file(self) -> None:
+        self.call("PUT", "/schema/hero", {"check": CHECK + "-- new"})
+        self.write({"hero.json": json.dumps({"check": CHECK})})
         self.schema("export", "game")
-        for source in (CHECK + "-- first", CHECK + "-- second"):
-            self.write({"hero.lua": source})
-            self.assertEqual(applied("unchanged$"), source)
-        self.write({"hero.json": json.dumps({"check": CHECK + "-- inline"})})
-        self.assertIn("hero.lua conflicts", self.schema("apply", "game", status=1))
-        self.write({"hero.lua": CHECK})
-        self.assertEqual(applied("warning: hero.lua is not stored"), CHECK + "-- inline")
-        self.write({"hero.json": "{}"})
-        self.assertEqual(applied("warning: hero.lua remains"), CHECK)
-        self.schema("export", "game")
-        (self.game / "hero.lua").unlink()
-        self.assertIsNone(applied("warning: hero.lua was deleted"))
-        self.schema("export", "game")
-        self.assertEqual([path.name for path in self.game.glob("hero.*")], ["hero.json"])
+        self.assertEqual([(self.game / name).read_text() for name in ("hero.json", "hero.lua")],
+                         ["{}\n", CHECK + "-- new"])
 
     def test_export_leaves_a_check_in_its_json_file(self):
         self.schema("apply", "game")
@@ -315,7 +316,7 @@ class Develop(Case):
         self.assertEqual(dry_run["event"]["changes"][0]["aggregateId"], ada)
         self.assertEqual(json.loads(run("earn", '{"hours":2}', "--player", "auth0|ada"))["result"], {"paid": 10})
         self.assertEqual(self.call("GET", "/state/hero/" + ada).json["state"], {"gold": 10})
-        for args, message in [('{"hours":0}', "earn was rejected: idle"), ('{"hours":true}', ": lib/pay.lua:2: "),
+        for args, message in [('{"hours":0}', "earn was rejected: idle"), ('{"hours":13}', ": lib/pay.lua:2: "),
                               ('{"hours":20}', "too rich"), ("{}", "earn, /hours: 400")]:
             self.assertIn(message, run("earn", args, "--player", ada, status=1))
         self.assertRegex(run("earn", '{"hours":1}', status=1), ": actions/earn.lua:5: .* without --player")

@@ -92,27 +92,6 @@ class Choices(Case):
                          [403, 403])
         self.assertEqual(self.patch(assign("/n", 1)), 200)
 
-    def test_an_edited_check_without_its_hash(self) -> None:
-        self.start()
-        exported = {"hero.json": {"check": CHECK}, "hero.lua": CHECK}
-        self.assertEqual(self.warnings(exported), "")
-        edited = exported | {"hero.lua": CHECK + "-- edited"}
-        self.assertRegex(self.warnings(edited), 'game/hero.lua:1: .* not in force.* remove the member "check"')
-        self.assertEqual(self.warnings(edited | {"hero.json": {}}, "--strict"), "")
-        self.assertEqual(self.call("GET", "/schema/hero").json["check"], edited["hero.lua"])
-
-    def test_an_export_with_the_check_only_in_its_lua_file(self) -> None:
-        self.start()
-        self.schema("apply", "game")
-        self.schema("export", "copy")
-        self.schema("export", "copy", "--split-checks")
-        copy = self.home / "copy"
-        self.assertEqual(sorted(path.name for path in copy.glob("hero.*")), ["hero.json", "hero.lua"])
-        self.assertEqual(list(json.loads((copy / "hero.json").read_text())), ["fields"])
-        (copy / "hero.lua").write_text(CHECK + "-- edited")
-        self.schema("apply", "copy")
-        self.assertEqual(self.call("GET", "/schema/hero").json["check"], CHECK + "-- edited")
-
 
 if __name__ == "__main__":
     unittest.main()

@@ -55,7 +55,7 @@ class DataFolder(Case):
     def test_code_that_reaches_the_function(self) -> None:
         self.start()
         sources = [action("local data = ctx.data return data(args.name)"), action('return ctx["data"](args.name)'),
-                   action("return helper(ctx . data)"), "function run(c, a) return helper(c.data, a.name) end",
+                   action("return print(ctx . data)"), "function run(c, a) return print(c.data, a.name) end",
                    "run = function(c, a) return {c.data} end", action('local f = "data" return ctx[f]("items")')]
         bodies = ["return c.data(name)", "local rows = c.data return rows(name)", 'return M.find(c.data, "items")',
                   "local rows, read = c.data, c.read return rows(name)", 'return M.find(c.data, "ite" .. name)',

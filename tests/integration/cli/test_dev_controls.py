@@ -16,6 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 from unittest import mock
 
+from support.calls import ACCEPT
 from support.cluster import Cluster, wait_for
 from support.http_client import SECRET, Client, token
 from support.players import player_id, succeed
@@ -68,9 +69,9 @@ class Node:
     def install(self) -> None:
         succeed(self.call("PUT", "/schema/hero", HERO))
         for name, body in ACTIONS.items():
-            succeed(self.call("PUT", "/actions/" + name, {
-                "source": f'local shop = require("shop") function run(ctx, args) {body} end', "lib": {"shop": SHOP},
-                "players": name != "change"}))
+            source = f'local shop = require("shop") function run(ctx, args) {ACCEPT}{body} end'
+            succeed(self.call("PUT", "/actions/" + name, {"source": source, "lib": {"shop": SHOP},
+                                                          "players": name != "change"}))
 
 
 def environment(**settings: str) -> dict[str, str]:

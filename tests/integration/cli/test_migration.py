@@ -113,7 +113,7 @@ class OneRegion(Case):
         self.assertIn("for 0 of 0 aggregates", self.command())
         self.create(40)
         self.assertIn("40 aggregates left (404", self.command(status=1))
-        self.define(COUNT, args={})
+        self.define("", args={})
         self.assertIn('must declare "id"', self.command(status=1))
         self.define(COUNT, args={"id": {"maxLength": 1}, "by": {}})
         self.assertIn("40 aggregates left (400: is missing (/by))", self.command(status=1))

@@ -21,18 +21,18 @@ FIELDS = {"/gold": {"type": "counter", "min": 0}, "/mana": {"type": "counter", "
           "/gems": {"type": "bounded_counter", "min": 0}, "/bag": {"type": "map", "maxSize": 2},
           "/mail": {"type": "log"}, "/party": {"type": "list"}, "/guests": {"type": "set_rw"},
           "/rings": {"type": "set", "maxSize": 2}}
-APPLY = """function run(ctx, a)
+APPLY = """function run(ctx, a) -- strict: accept
   for _, change in ipairs(a.changes) do ctx.change(change.aggregateType, change.aggregateId, change.ops) end
 end"""
-START = """function run(ctx, a)
+START = """function run(ctx, a) -- strict: accept
   ctx.change(a.type, a.id, {{op = "increment", path = "/gold", by = -1}})
   ctx.schedule(a.type, a.id, "job", "pay", a, ctx.now + a.delay)
 end"""
-PAY = """function run(ctx, a)
+PAY = """function run(ctx, a) -- strict: accept
   ctx.change(a.type, a.id, {{op = "increment", path = "/gold", by = 100}})
   if a.pause then ctx.schedule(a.type, a.id, "job", "pay", a, ctx.now + a.pause) end
 end"""
-CONVERT = """function run(ctx, a)
+CONVERT = """function run(ctx, a) -- strict: accept
   local hero = ctx.read("test_a_migration_is_not_followed", a.id)
   ctx.change("test_a_migration_is_not_followed", a.id,
              {{op = "unset", path = "/gold"}, {op = "increment", path = "/coins", by = hero.gold}})

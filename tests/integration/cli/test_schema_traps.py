@@ -1,4 +1,4 @@
-"""`schema apply` uses or names every file, warns about traps, and stores nothing with `--strict` if it has warned.
+"""`schema apply` uses or names every file, and stores nothing after an error, or with `--strict` after a warning.
 
 usage: test_schema_traps.py GLOBALSTATE"""
 import json
@@ -14,17 +14,18 @@ EXAMPLES = pathlib.Path(__file__).parents[3] / "examples"
 RUN = "function run() end"
 INTEGER = {"value": "integer", "min": 1, "max": 1000}
 
-# Every line that ends with `-- ! TEXT` gets one warning that matches TEXT, and no other line gets any.
+# Every line that ends with `-- ! TEXT` gets one warning that matches TEXT, and one with `-- !! TEXT` gets one error.
+# No other line gets any.
 MISTAKES = {
     "hero.json": "{}",
     "hero.lua": """function check(before, after)
-  if after.gold > LIMIT then return "rich" end -- ! LIMIT
-  return table.copy(after) -- ! table.copy
+  if after.gold > LIMIT then return "rich" end -- !! LIMIT
+  return table.copy(after) -- !! table.copy
 end""",
     "lib/shop/prices.lua": """local M = {}
 function M.of(ctx, item)
-  return prcies[item] -- ! prcies
-    + ctx.nwo -- ! ctx.nwo
+  return prcies[item] -- !! prcies
+    + ctx.nwo -- !! ctx.nwo
 end
 return M""",
     "actions/other.lua": 'require("shop/prices") ' + RUN,
@@ -35,34 +36,34 @@ lines ]] local text = [[
 ]]
 function run(c, args)
   args = args or {}
-  local roll = math.random(6) -- ! math.random .*use ctx.random
-  roll = m.randomseed -- ! math.randomseed
-  roll = os.time() -- ! os.time .*use ctx.now
-  roll = c.nwo -- ! ctx.nwo
-  roll = c["palyer"] -- ! ctx.palyer
-  pcall(roll) -- ! pcall
-  total = total + 1 -- ! total
+  local roll = math.random(6) -- !! math.random .*use ctx.random
+  roll = m.randomseed -- !! math.randomseed
+  roll = os.time() -- !! os.time .*use ctx.now
+  roll = c.nwo -- !! ctx.nwo
+  roll = c["palyer"] -- !! ctx.palyer
+  pcall(roll) -- !! pcall
+  total = total + 1 -- !! total
   do local inner = 1 end
-  roll = inner -- ! inner
-  for i = 1, i do end -- ! i
-  local own = own -- ! own
-  roll = {key = vaule} -- ! vaule
-  roll = gold or 0 -- ! gold
-  roll = early() -- ! early
-  roll = args.amuont -- ! amuont
-  prices.fo(c, 1) -- ! fo
-  require("lazy") -- ! top-level
-  c.schedule("hero", c.player, "k", "ohter", {}, c.now) -- ! ohter
-  c.schedule("hero", f(1, 2), "k", LATER, {}, c.now) -- ! ned_offer
-  c.schedule("hero", c.player, "k", "other", {}, 60 * 1000) -- ! delay
+  roll = inner -- !! inner
+  for i = 1, i do end -- !! i
+  local own = own -- !! own
+  roll = {key = vaule} -- !! vaule
+  roll = gold or 0 -- !! gold
+  roll = early() -- !! early
+  roll = args.amuont -- !! amuont
+  prices.fo(c, 1) -- !! fo
+  require("lazy") -- !! top-level
+  c.schedule("hero", c.player, "k", "ohter", {}, c.now) -- !! ohter
+  c.schedule("hero", f(1, 2), "k", LATER, {}, c.now) -- !! ned_offer
+  c.schedule("hero", c.player, "k", "other", {}, 60 * 1000) -- !! delay
   c.reject("no_gold", "You need 5 gold") -- ! ctx.reject .*argument 2
-  c.change("hero", c.player, {}, "quest reward") -- ! argument 4
+  c.change("hero", c.player, {}, "quest reward") -- !! argument 4
   c.reject("accepted", 1) -- strict: accept
   c.delete("hero", c.player,
     "/bag") -- ! ctx.delete .*argument 3
   local count = args.big
   roll = count * prices.of(c, 1) -- ! wrap
-  roll = args.n * 1000 * (args.big + 1) -- ! wrap
+  roll = args.n * 1000 * (args.big + 1) -- !! wrap
 end
 function f() end
 local function early() end""",
@@ -125,7 +126,7 @@ CATALOG = {
         "/title": {"type": "register", "was": "/name"}, "/army": {"type": "map"},
         "/army/*/level": {"type": "counter"}}}),
     "base.lua": """function check(before, after, event)
-  if after.gold ~= before.glod then return event.actor end -- ! /glod
+  if after.gold ~= before.glod then return event.actor end -- !! /glod
 end""",
     "open.json": '{"fields": {"/gold": {"type": "counter"}}}',
     "data/walls.csv": "id,Cost,stats.armor,empty\nwood,1,2,\n",
@@ -137,31 +138,31 @@ function M.any(ctx, is_open)
   if is_open then return ctx.read("open", "a") end
   return ctx.read("base", "a")
 end
-function M.shield(ctx) return ctx.read("base", "a").shield end -- ! /shield
+function M.shield(ctx) return ctx.read("base", "a").shield end -- !! /shield
 return M""",
     "actions/wrong.lua": """local bases, TYPE = require("bases"), "base"
-local function price(wall) return wall.price end -- ! walls has no column price
+local function price(wall) return wall.price end -- !! walls has no column price
 local function find(ctx, id) return assert(ctx.data("walls")[id]) end
 function run(ctx, args)
   local wall = ctx.data("walls")[args.id] or ctx.reject("no_wall")
-  local x = wall.cost -- ! column cost
-  x = price(wall) + wall.stats.armour -- ! column stats.armour
-  x = find(ctx, 1)["level"] -- ! column level
-  x = ctx.data("walls").stone.Cost -- ! row stone
-  x = ctx.data("walls", "Cost", 1)[1].name -- ! column name
-  for _, wave in pairs(ctx.data "waves") do x = wave.siez end -- ! column siez
+  local x = wall.cost -- !! column cost
+  x = price(wall) + wall.stats.armour -- !! column stats.armour
+  x = find(ctx, 1)["level"] -- !! column level
+  x = ctx.data("walls").stone.Cost -- !! row stone
+  x = ctx.data("walls", "Cost", 1)[1].name -- !! column name
+  for _, wave in pairs(ctx.data "waves") do x = wave.siez end -- !! column siez
   local base = args.id and ctx.read(TYPE, args.id) or {gold = 0}
-  x = base.shieldUntill or 0 -- ! base has no field /shieldUntill
-  x = bases.own(ctx).glod -- ! /glod
-  for _, unit in pairs(base.army or {}) do x = unit.levle end -- ! /army/./levle
-  x = ctx.entries(TYPE, "a", "/bga", {}) -- ! /bga
-  ctx.create(TYPE, {gold = 1, army = {a = {rank = 1}}}) -- ! /army/a/rank
-  local ops = {{op = "increment", path = "/defences", by = 1}, -- ! /defences
-    {op = "set", path = {"bags", args.id}, value = 1}, -- ! /bags
-    {op = "set", path = "", value = {silver = 1}}, -- ! /silver
-    {op = "require", path = "/lock", exists = false}} -- ! /lock
-  ops[#ops + 1] = {op = "increment", path = "/sack/" .. args.id, by = 1} -- ! /sack
-  table.insert(ops, {op = "max", path = {"army", args.id, "xp"}, by = 1}) -- ! /army/./xp
+  x = base.shieldUntill or 0 -- !! base has no field /shieldUntill
+  x = bases.own(ctx).glod -- !! /glod
+  for _, unit in pairs(base.army or {}) do x = unit.levle end -- !! /army/./levle
+  x = ctx.entries(TYPE, "a", "/bga", {}) -- !! /bga
+  ctx.create(TYPE, {gold = 1, army = {a = {rank = 1}}}) -- !! /army/a/rank
+  local ops = {{op = "increment", path = "/defences", by = 1}, -- !! /defences
+    {op = "set", path = {"bags", args.id}, value = 1}, -- !! /bags
+    {op = "set", path = "", value = {silver = 1}}, -- !! /silver
+    {op = "require", path = "/lock", exists = false}} -- !! /lock
+  ops[#ops + 1] = {op = "increment", path = "/sack/" .. args.id, by = 1} -- !! /sack
+  table.insert(ops, {op = "max", path = {"army", args.id, "xp"}, by = 1}) -- !! /army/./xp
   ctx.change(TYPE, "a", ops)
 end""",
     "actions/right.lua": """local bases = require("bases")
@@ -206,7 +207,7 @@ local function stops(x) while true do if x then return x else break end end end
 local function sure(x) if x then return x end assert(false, "no") end
 local function unsure(x) if x then return x end assert(x == nil) end
 local function weight(x) return x.w or x.n end
-local function size(x) return x.w end -- ! column w
+local function size(x) return x.w end -- !! column w
 function run(ctx, args)
   local row = ctx.data("items")[args.id]
   for _, f in ipairs {weight} do f({w = weight(row) + size(row)}) end
@@ -243,14 +244,14 @@ end""",
 function run(ctx, args)
   local hero, items, last = ctx.read("hero", "a"), ctx.data("items"), 0
   for key in pairs(hero.bag or {}) do
-    print(key == SWORD) -- ! string
-    print(args.item ~= key) -- ! string
-    print(key == items[1].id) -- ! string
+    print(key == SWORD) -- !! string
+    print(args.item ~= key) -- !! string
+    print(key == items[1].id) -- !! string
     print(key == items[1].name, key == "7", tonumber(key) == 7, key == last)
     last = key
   end
-  for key in pairs(args.cart) do print(key == 1) end -- ! string
-  for key in pairs(items) do print(key == args.item + 1) end -- ! string
+  for key in pairs(args.cart) do print(key == 1) end -- !! string
+  for key in pairs(items) do print(key == args.item + 1) end -- !! string
   for key in pairs(hero.slots) do print(key == 1) end
   for key in pairs(hero.undeclared) do print(key == 1) end
   for key in pairs(args.list) do print(key == 1) end
@@ -272,7 +273,7 @@ function run(ctx, args)
   for _ in pairs(ctx.data("levels")) do end
   ctx.create("offer", {units = {[args.item] = 1}}) -- ! line 6 fills
   local page = ctx.entries("ladder", "a", "/board") or {entries = {}}
-  for _, entry in ipairs(page.entries) do print(entry.member == args.item) end -- ! tostring
+  for _, entry in ipairs(page.entries) do print(entry.member == args.item) end -- !! tostring
   print(page.entries[1].member == ctx.player, page.entries[1].score == 1)
   return bought -- ! line 4 fills
 end""",
@@ -312,14 +313,14 @@ function run(ctx, args)
   ctx.change("guild", "a", {{op = "set", path = {"members", ctx.player}, value = {seen = 1}},
     {op = "unset", path = {"members", args.name}}, {op = "set", path = {"seen", ctx.player, "at"}, value = 1},
     {op = "add", path = "/tags", value = 1}, {op = "require", path = "/members/a/seen", exists = true},
-    {op = "set", path = {"members", ctx.player, "a", "b", args.name}, value = 1}, -- ! removal from /members
-    {op = "set", path = "/members/" .. ctx.player .. "/seen", value = 1}, -- ! removal
-    {op = "increment", path = "/members/" .. ctx.player, by = 1}}) -- ! removal
+    {op = "set", path = {"members", ctx.player, "a", "b", args.name}, value = 1}, -- !! removal from /members
+    {op = "set", path = "/members/" .. ctx.player .. "/seen", value = 1}, -- !! removal
+    {op = "increment", path = "/members/" .. ctx.player, by = 1}}) -- !! removal
 end""",
     "actions/b.lua": """function run(ctx, args)
   local guild = ctx.read("guild", "a")
   if not guild.members[ctx.player] or guild.tags[args.tag] then return end -- ! string
-  ctx.change("guild", "a", {{op = "set", path = {"members", ctx.player}, value = ctx.now}}) -- ! removal
+  ctx.change("guild", "a", {{op = "set", path = {"members", ctx.player}, value = ctx.now}}) -- !! removal
 end""",
 }
 
@@ -330,26 +331,33 @@ class Traps(Case):
         self.start()
 
     def apply(self, files: dict[str, str], *flags: str, status: int = 0, directory: str = "game") -> list[str]:
-        """Returns the warnings and notes for a directory with only these files."""
+        """Returns the errors, warnings and notes for a directory with only these files."""
         shutil.rmtree(self.game)
         self.game.mkdir()
         self.write(files)
         done = subprocess.run([PROGRAM, "schema", "apply", directory, "--url", self.url, *flags], cwd=self.home,
                               env=self.environment, capture_output=True, text=True, timeout=60)
         self.assertEqual(done.returncode, status, done)
-        return re.findall(r"^ *(?:warning|note): (.*)", done.stdout + done.stderr, re.M)
+        self.errors = re.findall(r"^error: (.*?): ", done.stderr, re.M)
+        return re.findall(r"^ *(?:error|warning|note): (.*)", done.stdout + done.stderr, re.M)
 
     def expect_marked_lines(self, files: dict[str, str], stored: list[int]) -> None:
-        expected = {f"game/{name}:{number}": line.split("-- ! ")[1] for name, text in files.items()
-                    for number, line in enumerate(text.split("\n"), 1) if "-- ! " in line}
+        expected = {f"game/{name}:{number}": line.partition("-- !")[2] for name, text in files.items()
+                    for number, line in enumerate(text.split("\n"), 1) if "-- !" in line}
         found = [warning.split(": ", 1) for warning in self.apply(files, "--strict", status=1)]
         self.assertCountEqual([place for place, _ in found], expected)
         for place, text in found:
-            self.assertRegex(text, rf"(?<!\w){expected[place]}\b")
+            self.assertRegex(text, rf"(?<!\w){expected[place].lstrip('! ')}\b")
+        errors = [place for place in expected if expected[place].startswith("!")]
+        self.assertCountEqual(self.errors, errors)
+        if errors:
+            self.apply(files, status=1)
         self.assertEqual(self.count_stored(), [0, 0])
+        files = {name: text.replace("-- !! ", "-- strict: accept ") for name, text in files.items()}
+        expected = {place: text for place, text in expected.items() if place not in errors}
         self.assertEqual(len(self.apply(files)), len(expected))
         self.assertEqual(self.count_stored(), stored)
-        self.assertEqual(len(self.apply(files, "--strict", status=1)), len(expected))
+        self.assertEqual(len(self.apply(files, "--strict", status=int(bool(expected)))), len(expected))
 
     def test_mistakes_are_named_with_their_lines(self) -> None:
         self.expect_marked_lines(MISTAKES, [1, 2])
@@ -412,7 +420,9 @@ class Traps(Case):
 
     def test_stored_programs_fit_their_schemas_and_tables(self) -> None:
         corpus = EXAMPLES.parent / "tests/integration/compatibility/differential/programs/lua"
-        warnings = self.apply({}, "--dry-run", directory=str(corpus))
+        warnings = self.apply({}, "--dry-run", directory=str(corpus), status=1)
+        self.assertEqual({pathlib.Path(place).stem for place in self.errors},
+                         {"change_with_comment", "timer_for_later_action"})
         self.assertEqual([text for text in warnings if re.search("has no (field|column|row)", text)], [])
         doubtful = set(re.findall(r"(\w+)\.(?:lua|json):\d", "\n".join(warnings)))
         self.assertEqual(doubtful, {"inbox", "change_with_comment", "delete_with_comment", "reject_with_message",
@@ -453,10 +463,49 @@ class Traps(Case):
             ({"value": "number", "min": 0, "max": 1e300}, "wide range"), (None, 'no "args"'),
         ]:
             members = {"players": True} | ({"args": {"amount": declaration}} if declaration else {})
-            files = {"actions/buy.lua": "function run(_, args) return 10 * args.amount end",
+            files = {"actions/buy.lua": "function run(_, args) return 10000 * args.amount end",
                      "actions/buy.json": json.dumps(members, indent=1)}
-            warning, = self.apply(files, "--strict", status=1)
+            warning = self.apply(files, status=1)[0]
             self.assertRegex(warning, f"^game/actions/buy.json:{'4: .* amount' if declaration else '2:'} .*{trap}")
+            refused = self.call("PUT", "/actions/buy", members | {"source": files["actions/buy.lua"]})
+            field = "/source" if trap == "wide range" else "/args/amount" if declaration else "/players"
+            self.assertEqual((refused.status, refused.json["field"], self.count_stored()), (400, field, [0, 0]))
+        self.apply(files | {"actions/buy.lua": files["actions/buy.lua"] + " -- strict: accept"}, "--strict")
+
+    def test_the_node_refuses_errors(self) -> None:
+        def put(body: str, query: str = "") -> tuple[object, ...]:
+            response = self.call("PUT", "/actions/a" + query, {
+                "source": f'local l = require("l")\nfunction run(ctx, args)\n{body}\nend', "lib": {"l": library}})
+            return response.status, *(response.json.get(name) for name in ("field", "line"))
+
+        library = "return {}"
+        self.apply({"base.json": CATALOG["base.json"]})
+        for body in ("return glod", "return ctx.read('base', 'a').glod", "ctx.schedule('t', 'a', 'k', 'a', {}, 60)"):
+            self.assertEqual([put(body), put(body, "?dryRun=true")], [(400, "/source", 3)] * 2)
+        library = "return function()\nreturn os.time() end"
+        self.assertEqual((put(""), self.count_stored()), ((400, "/lib/l", 2), [1, 0]))
+        library = "return {}"
+        for body in ("return glod -- strict: accept", "ctx.reject('advice', 1)", "return ctx.data('later')",
+                     "ctx.schedule('t', 'a', 'k', 'later', {}, ctx.now)", "return ctx.read('base', 'a').gold"):
+            self.assertEqual(put(body), (200, None, None))
+
+    def test_stored_code_is_not_analyzed_again(self) -> None:
+        """The action has an error only with the closed schema, which is stored after it."""
+        definition = {"source": "function run(ctx) return (ctx.read('base', 'a') or {}).gems or 7 end"}
+        self.apply({"actions/a.lua": definition["source"]})
+        self.apply({"base.json": CATALOG["base.json"]})
+        self.assertEqual(self.call("PUT", "/actions/a", definition).status, 200)
+        self.assertEqual(self.call("PUT", "/actions/b", definition).status, 400)
+        self.apply({"actions/a.lua": RUN})
+        self.schema("rollback")
+        self.assertEqual(self.call("POST", "/actions/a", {}).json["result"], 7)
+
+    def test_code_may_name_what_stays_in_force(self) -> None:
+        files = {"actions/a.lua": "function run(ctx) ctx.schedule('t', ctx.data('t').a.id, 'k', 'b', {}, ctx.now) end"}
+        self.apply({"actions/b.lua": "function run(ctx) return ctx.data('t') end", "data/t.csv": "id\na\n"})
+        self.apply(files, "--prune", status=1)
+        self.assertEqual(self.errors, ["game/actions/a.lua:1"] * 2)
+        self.apply(files)
 
     def test_nested_arguments(self) -> None:
         seat = {"members": {"kills": {"value": "integer", "min": 0}, "big": INTEGER | {"max": 10**13}, "any": {}}}
@@ -465,7 +514,7 @@ class Traps(Case):
                                "actions/a.lua": """function run(ctx, args)
             for _, seat in ipairs(args.seats) do ctx.random(type(seat.any) and seat.kils) end
             return args.seats[1].big * ctx.now, args.bag.sword end"""}, "--strict", status=1)
-        expected = ["lua:2: the argument seats[].kils is always nil", "lua:3: this product can wrap around",
+        expected = ["lua:3: this product can wrap around", "lua:2: the argument seats[].kils is always nil",
                     'json:6: the argument bag[] has no "value"', 'json:9: the argument blob has no "items"',
                     'json:15: the argument seats[].kills has no "max"']
         self.assertEqual([text.removeprefix("game/actions/a.")[:len(start)] for text, start in
@@ -483,23 +532,23 @@ class Traps(Case):
         self.assertIn("a.lua:2: the type solider has no schema; write soldier", warnings[0])
 
     def test_inline_check(self) -> None:
-        self.assertEqual(self.apply({"hero.json": json.dumps({"check": "function check()\nreturn oops end"})}),
+        self.assertEqual(self.apply({"hero.json": json.dumps({"check": "function check()\nreturn oops end"})},
+                                    status=1),
                          ["game/hero.json, /check, line 2: the global oops is not defined"])
 
     def test_every_file_is_used_or_named(self) -> None:
-        for name in ("actions/shop/sell.lua", "types/guild.json", "Actions/craft.lua", "hero.LUA", "hero.lua.txt",
-                     "guild.JSON", "actions/pay.JSON", "actions/sell", "lib/prices.json", "guild.yaml", "lone.lua",
-                     "lib/a/unused.lua"):
+        for name in ("actions/shop/sell.lua", "types/guild.json", "Actions/craft.lua", "hero.lua.txt", "actions/sell",
+                     "lib/prices.json", "guild.yaml", "lone.lua", "lib/a/unused.lua"):
             for others in ({}, {"hero.json": "{}"}):
                 warning, = self.apply({name: RUN, **others}, "--strict", status=1)
                 self.assertIn(f"{name} is not stored", warning)
         self.assertEqual(self.count_stored(), [0, 0])
         self.assertEqual(self.apply({"hero.json": "{}", "README.md": "", ".git/a.json": ""}, "--strict"),
                          ["README.md is ignored"])
-        self.write({"guild.JSON": "{}"})
+        self.write({"guild.yaml": "{}"})
         done = subprocess.run([PROGRAM, "schema", "generate", self.game, "--language", "csharp", "--out", self.home],
                               env=self.environment, capture_output=True, text=True, check=True)
-        self.assertIn("guild.JSON is not stored", done.stderr)
+        self.assertIn("guild.yaml is not stored", done.stderr)
 
     def test_strict_counts_an_action_without_a_file(self) -> None:
         self.apply({"actions/old.lua": RUN})
@@ -528,18 +577,20 @@ class Traps(Case):
         self.assertEqual(self.schema("apply", "game"), "0 applied, 3 unchanged\n")
         self.assertIn("0 written", self.schema("export", "game"))
         self.write({"lib/pay.lua": (self.game / "lib/pay.lua").read_bytes() + b"-- new\r\n",
-                    "hero.json": json.dumps({"check": CHECK + "-- inline"})})
-        self.assertEqual(re.findall(r"[-+] \d: .*", self.schema("apply", "game")), ["+ 4: -- inline", "+ 3: -- new"])
+                    "hero.lua": CHECK + "-- new"})
+        self.assertEqual(re.findall(r"[-+] \d: .*", self.schema("apply", "game")), ["+ 4: -- new", "+ 3: -- new"])
 
 
 class Development(Case):
-    def test_warnings_are_logged_and_nested_libraries_reload(self) -> None:
+    def test_an_error_stops_a_reload_of_nested_libraries(self) -> None:
         self.write({"actions/ping.lua": 'local f = require("a/b") function run() return f() end',
                     "lib/a/b.lua": "return function() return 1 end"})
         self.start("--schemas", "game")
-        self.write({"lib/a/b.lua": "return function()\nreturn os.time() end"})
-        self.logged("game/lib/a/b.lua:2: os.time does not exist")
-        self.write({"actions/shop/sell.lua": RUN})
+        self.write({"lib/a/b.lua": "return function()\nreturn os.time() end", "actions/new.lua": RUN})
+        self.assertIn("game/lib/a/b.lua:2: os.time does not", self.call("POST", "/actions/new", {}).json["detail"])
+        self.assertEqual(self.call("POST", "/actions/ping", {}).json["result"], 1)
+        self.write({"actions/shop/sell.lua": RUN, "lib/a/b.lua": "return function() return 2 end"})
+        self.assertEqual(self.call("POST", "/actions/ping", {}).json["result"], 2)
         self.logged("actions/shop/sell.lua is not stored")
 
 

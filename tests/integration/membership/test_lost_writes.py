@@ -18,7 +18,7 @@ from support.players import player, put_schema, succeed
 from support.waits import wait_for, wait_for_progress
 
 PROGRAM = sys.argv.pop(1)
-BUILD = """function run(ctx, a)
+BUILD = """function run(ctx, a) -- strict: accept
   ctx.change("hero", "ada", {{op = "increment", path = "/buildings", by = 1}})
   return a.receipt
 end"""

@@ -30,14 +30,14 @@ from support.waits import wait_for_progress
 PROGRAM, CRASHING, SANITIZERS = (sys.argv.pop(1) for _ in range(3))
 EU, US, AP = REGIONS
 TWICE, FOUR_TIMES = "has crashed this node twice in a row", "have crashed this node four times"
-SET = """function run(ctx, a)
+SET = """function run(ctx, a) -- strict: accept
   for i = 1, a.count or 1 do
     ctx.schedule("hero", a.id, "secret-key" .. i, "tick", {id = a.id, fault = a.fault}, ctx.now + (a.delay or 0))
   end
 end"""
 COUNT = 'ctx.change("hero", a.id, {{op = "increment", path = "/ticks", by = 1}})'
-TICK = f"function run(ctx, a) if a.fault then ctx.reject(a.fault) end {COUNT} end"
-FIXED = f"function run(ctx, a) {COUNT} end"
+TICK = f"function run(ctx, a) if a.fault then ctx.reject(a.fault) end {COUNT} end -- strict: accept"
+FIXED = f"function run(ctx, a) {COUNT} end -- strict: accept"
 ASSERTION = "plant_assertion"
 handles_faults = unittest.skipUnless(SANITIZERS == "none", "a sanitizer reports faults itself")
 resource.setrlimit(resource.RLIMIT_CORE, (0, 0))

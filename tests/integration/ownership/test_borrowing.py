@@ -48,7 +48,7 @@ class Borrowing(unittest.TestCase):
             "read": ["*"], "write": {"/xp": {"who": ["*"], "ops": ["increment"]}}}})
         for name, body in ACTIONS.items():
             succeed(cls.cluster[EU].call("PUT", "/actions/" + name, {
-                "source": f"function run(ctx, a) {body} end", "players": True}))
+                "source": f"function run(ctx, a) {body} end -- strict: accept", "players": True}))
         wait_for("all regions have agreed", lambda: all(
             node.call("GET", f"/state/{kind}/x/home").json.get("agreed")
             for node in cls.cluster for kind in ("hero", "soldier")))

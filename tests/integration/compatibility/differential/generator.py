@@ -16,7 +16,7 @@ PLAYER_OPS = ("set", "unset", "increment", "add", "remove", "enable", "disable",
 ODD_VALUES = (None, True, -1, 0, 2.5, "", "é\"", "/gold", [], [1, "two"], ["dorothea"], {},
               {"x": 1}, {"x": 2, "y": {"z": 3}})
 ACTION = """local limits = require("limits")
-function run(ctx, args)
+function run(ctx, args) -- strict: accept
   local before = ctx.read(args.kind, args.id)
   if #args.ops > limits.ops then ctx.reject("too_many") end
   ctx.change(args.kind, args.id, args.ops)

@@ -14,7 +14,7 @@ WITH_LIBRARIES = {
     **PLAIN, "hero.lua": CHECK, "lib/prices.lua": "return {sword = 5}", "lib/unused.lua": "return {}",
     "lib/tax.lua": 'local prices = require("prices") return {sword = prices.sword + 1}',
     "actions/hello.lua": 'local tax = require("tax") function run() return tax.sword end',
-    "actions/hello.json": {"players": True, "args": {"n": {"value": "integer", "optional": True}}}}
+    "actions/hello.json": {"players": True, "args": {"n": {"value": "integer", "min": 0, "max": 9, "optional": True}}}}
 WITH_TABLES = {
     **PLAIN, "data/items.csv": "id,price,code:text\nsword,10,007\n", "data/waves.json": [{"id": 1, "size": 3}],
     "actions/hello.lua": action('return {ctx.data("items").sword, ctx.data("waves")[1].size}')}
