@@ -12,7 +12,6 @@ starter_source = custom_target(
   'starter',
   input: files(
     'backend/starter/hero.json',
-    'backend/starter/actions/gs.all.json',
     'backend/starter/actions/buy.json',
     'backend/starter/actions/buy.lua',
     'backend/starter/actions/claim.json',

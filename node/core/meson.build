@@ -11,7 +11,6 @@ core_lib = static_library(
     'actions/draws.c',
     'actions/entries.c',
     'actions/host.c',
-    'actions/losses.c',
     'actions/migration.c',
     'actions/names.c',
     'actions/plan.c',

@@ -1,6 +1,7 @@
 #include "node/model/action.h"
 
 #include "gossip/batch.h"
+#include "node/base/items.h"
 
 #include <globalstate/json.h>
 #include <globalstate/whole.h>
@@ -79,9 +80,7 @@ static int read_member(struct gs_slice name, struct gs_slice value, struct gs_ar
         return gs_declarations_read("result", value, arena, &definition->results, problem);
     }
     return reject_member(
-        name,
-        "is unknown: an action may have source, players, args, result, keys, oneKeyForm, storedIn, redraw and lib",
-        problem);
+        name, "is unknown: an action may have source, players, args, result, keys, storedIn, redraw and lib", problem);
 }
 
 int gs_action_definition_read(struct gs_slice document, struct gs_arena *arena,
@@ -109,4 +108,15 @@ int gs_action_definition_read(struct gs_slice document, struct gs_arena *arena,
         *ret_definition = definition;
     }
     return error;
+}
+
+int gs_action_definition_complete(struct gs_buffer *document, struct gs_problem *problem) {
+    const struct gs_slice name = gs_characters_of(GS_ONE_KEY_FORM);
+    const struct gs_slice declared = gs_items_find(gs_contents_of(document), name);
+    if (declared.length > 0 && !gs_item_is_true(declared)) {
+        return reject_member(name, "can only be true, because 7 and \"7\" are one key in every action: remove it",
+                             problem);
+    }
+    gs_items_set(document, name, gs_characters_of("\xc3"));
+    return 0;
 }

@@ -20,7 +20,7 @@ struct gs_action_definition {
     struct gs_slice lib, args, result; /* these members as canonical maps; each is empty if it is absent */
     bool players;                      /* player tokens may call the action */
     bool redraws;                      /* a failed call leaves no seed */
-    bool has_one_key_form;             /* the member `oneKeyForm` */
+    bool has_one_key_form;             /* `oneKeyForm`, which only stored definitions can lack (script/keys.h) */
     uint32_t stored_in;                /* the least Stored-In of a client's call, or 0 if the member is absent */
     enum gs_action_keys keys;
     struct gs_declaration arguments, results; /* `args` and `result`; each is zeroed if it is absent */
@@ -53,5 +53,9 @@ int gs_action_check_name(struct gs_slice name, struct gs_problem *problem);
  * `document`. Returns 0, GS_EINVAL, GS_ETOOBIG or GS_ENOMEM; the problem points to the offending member. */
 int gs_action_definition_read(struct gs_slice document, struct gs_arena *arena,
                               struct gs_action_definition *ret_definition, struct gs_problem *problem);
+
+/* Turns the map in `document` into a new definition, which always has "oneKeyForm":true. Regions of release 0.8 need
+ * that member, and it tells the definition from older ones. Returns 0, or GS_EINVAL if the member has another value. */
+int gs_action_definition_complete(struct gs_buffer *document, struct gs_problem *problem);
 
 #endif

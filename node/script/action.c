@@ -5,6 +5,7 @@
 #include "node/script/diagnostics.h"
 #include "node/script/keys.h"
 #include "node/script/language.h"
+#include "node/script/mistakes.h"
 #include "node/script/modules.h"
 #include "node/script/proxy.h"
 #include "node/script/sort.h"
@@ -44,6 +45,7 @@ static int call_run(lua_State *lua) {
     gs_script_context_fill(lua, 2);
     gs_script_proxy_push_value(lua, context->call->args.length > 0 ? context->call->args : GS_SCRIPT_EMPTY_MAP);
     lua_callk(lua, 2, 1, 0, discard_result);
+    gs_mistakes_check_copies(lua);
     const struct gs_slice result = gs_script_encode_result(lua, 1).value;
     if (result.length > GS_SCRIPT_RESULT_MAX) {
         gs_room_fail(lua, "the result has %zu bytes; the limit is %d", result.length, GS_SCRIPT_RESULT_MAX);

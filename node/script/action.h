@@ -87,10 +87,6 @@ struct gs_script_host {
     /* Tests whether the aggregate has a top-level field of this name, or its schema declares one. */
     int (*has_field)(void *context, const struct gs_script_target *target, struct gs_slice field, bool *ret_has,
                      struct gs_problem *problem);
-    /* Tests whether the `set` at `index` of `ops`, which `change` has not received yet, would remove a stored member or
-     * element, or overwrite what the call has written. */
-    int (*set_loses_data)(void *context, const struct gs_script_target *target, struct gs_slice ops, uint32_t index,
-                          bool *ret_loses, struct gs_problem *problem);
     /* NULL, or a counter to which callbacks, including those of states, add the cost of their work, at about 200
      * machine instructions a step. After each callback, the sandbox charges the count to the run and resets it. The
      * sandbox itself charges for each callback, each operation, and the bytes that pass in either direction. */
@@ -135,12 +131,12 @@ struct gs_script_outcome {
     /* The cost of the run. It is GS_SCRIPT_STEPS_MAX if the run exceeded the time limit. */
     uint32_t steps;
     bool has_drawn;  /* the function has called ctx.random */
-    bool has_copied; /* it has called table.copy */
+    bool has_copied; /* it has called table.copy; a callback may read this during the run */
 };
 
 /* Compiles `source` and runs its top-level code once. `libraries` is a canonical map from names to sources, or empty; a
- * library is compiled when top-level code requires it. `has_one_key_form` selects the rule for keys (keys.h). Nothing
- * is borrowed. Free the script with gs_script_free.
+ * library is compiled when top-level code requires it. `has_one_key_form` is the definition's member (keys.h).
+ * Nothing is borrowed. Free the script with gs_script_free.
  *
  * Returns 0, GS_ENOMEM, GS_ETOOBIG or GS_EINVAL. The problem's field is "/source", "/lib" or "/lib/NAME", and its
  * detail begins with `line 3: ` or `library "NAME", line 3: `. `location` and `problem` may be NULL. */

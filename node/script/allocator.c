@@ -54,7 +54,6 @@ static void *resize_code(struct gs_scripts *scripts, void *pointer, size_t old_s
 void *gs_room_resize(void *context, void *pointer, size_t old_size, size_t size) {
     struct gs_scripts *scripts = context;
     if (pointer == NULL) {
-        scripts->allocations += size > 0;
         /* For a new object, Lua passes its type as the old size. */
         if (old_size == LUA_TSTRING && size > scripts->text_longest && !admit_text(scripts, size)) {
             return reject(scripts);

@@ -21,7 +21,7 @@ static int adopt(lua_State *lua) {
         (void)lua_setmetatable(lua, 2);
         return 1;
     }
-    (gs_keys_have_one_form(lua) ? gs_keys_adopt_one_form : gs_keys_adopt)(lua, 2, is_noted);
+    gs_keys_adopt(lua, 2, is_noted);
     if (is_noted && lua_rawlen(lua, 2) > 0) {
         gs_fills_doubt(lua, 2);
     }
@@ -40,7 +40,7 @@ void gs_constructors_open(lua_State *lua) {
 }
 
 void gs_constructors_finish(lua_State *lua) {
-    if (!gs_room_of(lua)->has_computed_keys && !gs_keys_have_one_form(lua)) {
+    if (!gs_room_of(lua)->has_computed_keys) {
         lua_pushboolean(lua, true);
         (void)luaL_getmetafield(lua, -1, "__pow");
         gs_keys_push_own_mark(lua);

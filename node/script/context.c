@@ -168,6 +168,8 @@ static struct gs_slice join_paths(lua_State *lua, struct gs_slice ops) {
             gs_write_str(out, pointer.bytes, pointer.length);
             copied = path.bytes + path.length;
             lua_pop(lua, 1);
+        } else if (gs_value_kind(path) == GS_KIND_MAP) {
+            gs_room_fail(lua, "ctx.change: a path must be a list of names, none of which is nil");
         }
     }
     if (copied == ops.bytes) {
@@ -220,18 +222,6 @@ static void check_page_keys(lua_State *lua, struct gs_slice page) {
     }
 }
 
-static void check_page_size(lua_State *lua, struct gs_slice query, struct gs_slice page) {
-    static const char *const sizes[] = {"limit", "top", "last", "around", "members", "cursor"};
-    bool is_cut = gs_map_text(page, "cursor").length > 0;
-    for (size_t i = 0; is_cut && i < sizeof sizes / sizeof *sizes; i++) {
-        is_cut = gs_map_get(query, sizes[i]).length == 0;
-    }
-    if (is_cut) {
-        gs_script_warn(lua, "ctx.entries has returned only the first entries: name a `limit`, and pass the page's "
-                            "`cursor` to get the others");
-    }
-}
-
 static int ctx_entries(lua_State *lua) {
     const struct gs_script_context *context = context_of(lua);
     const struct gs_script_host *host = context->call->host;
@@ -243,7 +233,6 @@ static int ctx_entries(lua_State *lua) {
     gs_script_context_finish(lua, host->entries(host->context, &target, path, query, &value, context->problem));
     count_read(lua);
     gs_room_spend(lua, value.length / BYTES_PER_STEP);
-    check_page_size(lua, query, value);
     gs_script_proxy_push_value(lua, value);
     const struct gs_place *place = gs_place_find(lua, target.type, path);
     gs_script_proxy_place_page(lua, place);
@@ -313,11 +302,11 @@ static struct gs_slice read_ops(lua_State *lua, const struct gs_script_target *t
     }
     gs_room_spend(lua, (size_t)list.nodes * WRITTEN_NODE_STEPS);
     const struct gs_slice ops = gs_script_context_copy(lua, list.value);
-    if (list.depth <= OPS_DEPTH) {
-        return ops;
+    const struct gs_slice joined = list.depth > OPS_DEPTH ? join_paths(lua, ops) : ops;
+    if (list.depth > OPS_DEPTH) {
+        gs_mistakes_check_paths(lua, index);
     }
-    const struct gs_slice joined = join_paths(lua, ops);
-    gs_mistakes_check_paths(lua, target, index, joined);
+    gs_mistakes_check_sets(lua, joined);
     return joined;
 }
 

@@ -11,8 +11,9 @@ struct gs_script_context {
     struct gs_script_outcome *outcome;
     struct gs_problem *problem; /* for the host's callbacks */
     uint32_t reads, doubts;
-    const struct gs_doubt *last_doubt; /* see fills.h */
-    bool has_warned_of_keys, has_warned_of_length;
+    const struct gs_doubt *last_doubt;       /* see fills.h */
+    const struct gs_used_key *last_used_key; /* see mistakes.c */
+    bool has_warned_of_keys;
     bool has_seen_integer_keys; /* The script has received an integer as the key of a map. */
     uint64_t draws;             /* The random words that the run has used. */
 };

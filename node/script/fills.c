@@ -6,17 +6,23 @@
 
 #include <string.h>
 
-/* The flags of an index, and of the line that assigns to it. A line also has two flags for each gs_use: that
- * value for a harmless use, and twice that value for another. Its higher bits are of gs_habit. */
+/* The flags of an index, of a variable in it, and of the line that assigns to it. */
 enum {
     BY_ID = 1,
     BY_KEY = 2, /* from `pairs`, which yields the integers of a map only if they are declared */
     BY_POSITION = 4,
     BY_LENGTH = 8
 };
-enum { UNKNOWN_ITERATION = GS_HABIT_ITERATES | GS_HABIT_SEES_FORMS | GS_HABIT_SELECTS };
-enum { DOUBTS_MAX = 64 }; /* of a run, because each takes memory */
-enum { LOOP_TOKENS_MAX = 400, SUM_TOKENS_MAX = 32, NAME_SLOTS = 4096, NESTING_MAX = 256 /* more than Lua accepts */ };
+/* Further flags of a line. */
+enum { HARMLESS_LOOP = 16, OTHER_LOOP = 32, EXTENDS_LENGTH = 64 };
+enum { IS_EXTENDED = 128 }; /* of a variable to which the source adds 1 */
+enum { DOUBTS_MAX = 64 };   /* of a run, because each takes memory */
+enum {
+    LOOP_TOKENS_MAX = 400,
+    OPERAND_TOKENS_MAX = 32,
+    NAME_SLOTS = 4096,
+    NESTING_MAX = 256 /* more than Lua accepts */
+};
 
 struct bracket {
     int line;
@@ -100,37 +106,21 @@ static bool is_harmless_loop(struct gs_slice source, struct gs_token token) {
     return false;
 }
 
-static bool begins_key_loop(struct gs_slice source, struct gs_token previous, struct gs_token token) {
-    return gs_slice_is(previous.text, "for") && classify_variable(source, previous, token) == BY_KEY;
-}
-
-/* Returns the flag of the gs_use that begins at `previous`, or 0. */
-static uint8_t classify_use(struct gs_slice source, struct gs_token previous, struct gs_token token) {
-    if (gs_slice_is(previous.text, "#")) {
-        (void)take_phrase(source, &token, token.text, "? . ? . ?|? . ?|( ? . ? or { } )|");
-        return take_phrase(source, &token, token.text, "? <|? <=|? >|? >=|? ==|? ~=|") ? GS_USE_LENGTH
-                                                                                       : 2 * GS_USE_LENGTH;
-    }
-    return !begins_key_loop(source, previous, token) ? 0
-           : is_harmless_loop(source, token)         ? GS_USE_KEYS
-                                                     : 2 * GS_USE_KEYS;
-}
-
-/* True if a comparison with this operand has the same result for both forms of an id. */
-static bool is_no_id(struct gs_token operand) {
-    const struct gs_slice name = gs_token_plain_text(operand);
-    return (name.length > 0 && name.bytes[0] > '9') || gs_token_is_any(operand.text, "nil true false 0");
+/* True if the source adds 1 to the operand that follows `previous` and ends with `last`, and compares no sum. */
+static bool is_extended(struct gs_slice source, struct gs_token previous, struct gs_token last) {
+    static const char comparisons[] = "< <= > >= == ~=";
+    return take_phrase(source, &last, last.text, "? + 1|") && !gs_token_is_any(previous.text, comparisons) &&
+           !gs_token_is_any(gs_token_next(source, last).text, comparisons);
 }
 
 /* Fills `variables`, and returns the number of the last line. Sets `*converts` if the source converts keys outside of
- * their loop: in a page of entries, or to sort them. Sets `*compares` if it may test the form of an id. */
-static int survey(struct gs_slice source, uint8_t *variables, bool *converts, bool *compares) {
+ * their loop: in a page of entries, or to sort them. */
+static int survey(struct gs_slice source, uint8_t *variables, bool *converts) {
     struct gs_token previous = {0};
     for (struct gs_token token; (token = gs_token_next(source, previous)).kind != GS_TOKEN_END; previous = token) {
-        *compares |= (gs_token_is_any(previous.text, "== ~=") && !is_no_id(token)) ||
-                     (gs_slice_is(previous.text, "type") && gs_slice_is(token.text, "("));
         if (token.kind == GS_TOKEN_WORD) {
             variables[slot_of(token.text)] |= classify_variable(source, previous, token);
+            variables[slot_of(token.text)] |= is_extended(source, previous, token) ? IS_EXTENDED : 0;
             *converts |= gs_slice_is(token.text, "tonumber") &&
                          take_phrase(source, &token, token.text, "! ( ? . key|! ( ? ) < !|! ( ? ) > !|");
         }
@@ -152,80 +142,34 @@ static uint8_t classify_token(const uint8_t *variables, struct gs_token previous
     if (token.kind != GS_TOKEN_WORD) {
         return 0;
     }
-    const uint8_t known = is_among(previous, ".") ? 0 : variables[slot_of(token.text)];
+    const uint8_t known = is_among(previous, ".") ? 0 : variables[slot_of(token.text)] & (BY_KEY | BY_POSITION);
     return known != 0 ? known : BY_ID;
 }
 
-/* True if the expression after `token` is a sum or a difference. */
-static bool precedes_sum(struct gs_slice source, struct gs_token token) {
-    for (int depth = 0, left = SUM_TOKENS_MAX; left > 0; left--) {
-        const bool follows_operand = depth == 0 && (token.kind != GS_TOKEN_SYMBOL || is_among(token, ")]}"));
-        token = gs_token_next(source, token);
-        if (follows_operand && !is_among(token, "([.*")) {
-            return is_among(token, "+-");
+/* Returns the last token of the operand after `token`, such as `hero.bags[1]` or `(bag or {})`. */
+static struct gs_token skip_operand(struct gs_slice source, struct gs_token token) {
+    for (int depth = 0, left = OPERAND_TOKENS_MAX; left > 0; left--) {
+        const struct gs_token next = gs_token_next(source, token);
+        if (depth == 0 && !is_among(token, "#.") && !is_among(next, "([.")) {
+            break;
         }
-        depth += is_among(token, "([{") - is_among(token, ")]}");
+        depth += is_among(next, "([{") - is_among(next, ")]}");
+        token = next;
     }
-    return false;
+    return token;
 }
 
-/* If `*token` begins a use of `key` that has the same result for both forms, moves to its last token. */
-static bool take_neutral_use(struct gs_slice source, struct gs_token *token, struct gs_slice key) {
-    struct gs_token operand = *token;
-    if (take_phrase(source, &operand, key, "K == ?|K ~= ?|")) {
-        return operand.kind != GS_TOKEN_NUMBER && is_no_id(operand);
+/* Returns the flags of a line for the use of keys or of `#` that begins at `token`. */
+static uint8_t classify_use(struct gs_slice source, const uint8_t *variables, struct gs_token previous,
+                            struct gs_token token) {
+    if (gs_slice_is(previous.text, "for") && classify_variable(source, previous, token) == BY_KEY) {
+        return is_harmless_loop(source, token) ? HARMLESS_LOOP : OTHER_LOOP;
     }
-    return take_phrase(source, token, key,
-                       "[ K ] = ? [ K ] +|[ K ] = ( ? [ K ] or ? ) +|.. K|. K|K ..|tostring ( K )|tonumber ( K )|"
-                       "{ K =|path = { ? , K|path = { ? , ? , K|") ||
-           (!is_phrase(source, *token, key, "[ K ] =|") && take_phrase(source, token, key, "[ K ]|"));
-}
-
-/* Returns the habits of the loop whose first variable is `token`. `depth` is 1 if its body has begun. */
-static unsigned find_loop_habits(struct gs_slice source, struct gs_token token, int depth, bool compares) {
-    const struct gs_slice key = token.text;
-    const struct gs_slice value = take_phrase(source, &token, key, "K , ?|") ? token.text : (struct gs_slice){0};
-    struct gs_slice table = {0};
-    bool sees_values = false, sees_forms = false, selects = false, is_condition = false;
-    for (int left = LOOP_TOKENS_MAX; left > 0; left--) {
-        token = gs_token_next(source, token);
-        depth += gs_token_is_any(token.text, "do if function");
-        is_condition = is_condition ? !gs_slice_is(token.text, "then") : gs_token_is_any(token.text, "if elseif");
-        if (depth == 0) {
-            table = token.kind == GS_TOKEN_WORD ? token.text : table;
-        } else if (gs_slice_is(token.text, "end") && --depth == 0) {
-            return GS_HABIT_ITERATES | (sees_forms ? GS_HABIT_SEES_FORMS : 0U) |
-                   (sees_forms && (selects || !sees_values) ? GS_HABIT_SELECTS : 0U);
-        } else if (gs_slice_compare(token.text, table) == 0) {
-            sees_values |= is_phrase(source, token, key, "! [ K ]|") && !is_phrase(source, token, key, "! [ K ] =|");
-        } else if (!take_neutral_use(source, &token, key)) {
-            const bool is_key = gs_slice_compare(token.text, key) == 0;
-            sees_forms |= is_key;
-            sees_values |= gs_slice_compare(token.text, value) == 0;
-            const bool copies = is_key && take_phrase(source, &token, value, "! ] = K|");
-            sees_values |= copies;
-            selects |= (is_key && is_condition) ||
-                       (compares && is_phrase(source, token, key, "= K|= ? , K|{ K|insert ( ? , K|")) ||
-                       (copies && gs_token_priority(gs_token_next(source, token)) == 0) ||
-                       is_phrase(source, token, key, "K ==|K ~=|== K|~= K|K ) ==|K ) ~=|or K|break|goto|return|");
-        }
-    }
-    return UNKNOWN_ITERATION;
-}
-
-/* Returns the habits of the code at `token`. */
-static unsigned find_habits(struct gs_slice source, struct gs_token previous, struct gs_token token, bool compares) {
-    if (is_among(previous, "]") && is_among(token, "=")) {
-        return precedes_sum(source, token) ? GS_HABIT_ADDS : 0U;
-    }
-    if (gs_token_is_any(token.text, "next pairs") && !gs_token_is_any(previous.text, "in .")) {
-        (void)take_phrase(source, &token, token.text, "! ( ? )|! ( ? . ? )|");
-        const bool tests_emptiness = gs_slice_is(previous.text, "not") ||
-                                     (!gs_token_is_any(previous.text, "== ~=") &&
-                                      is_phrase(source, token, token.text, ") == nil|) ~= nil|) then|) do|) and|"));
-        return tests_emptiness ? GS_HABIT_ITERATES : UNKNOWN_ITERATION;
-    }
-    return begins_key_loop(source, previous, token) ? find_loop_habits(source, token, 0, compares) : 0;
+    const bool extends = is_among(token, "#")          ? is_extended(source, previous, skip_operand(source, token))
+                         : token.kind == GS_TOKEN_WORD ? (variables[slot_of(token.text)] & IS_EXTENDED) != 0 &&
+                                                             is_phrase(source, token, token.text, "! = #|")
+                                                       : is_phrase(source, token, token.text, "1 + #|");
+    return extends ? EXTENDS_LENGTH : 0;
 }
 
 void gs_fills_scan(lua_State *lua, struct gs_slice source, struct gs_arena *code) {
@@ -233,15 +177,15 @@ void gs_fills_scan(lua_State *lua, struct gs_slice source, struct gs_arena *code
     lua_pushvalue(lua, -1);
     (void)lua_getinfo(lua, ">S", &function);
     uint8_t variables[NAME_SLOTS] = {0};
-    bool converts = false, compares = false;
-    const size_t size = (size_t)survey(source, variables, &converts, &compares) + 1;
-    uint16_t *lines = gs_arena_alloc(code, size * sizeof *lines);
+    bool converts = false;
+    const size_t size = (size_t)survey(source, variables, &converts) + 1;
+    uint8_t *lines = gs_arena_alloc(code, size);
     if (lines == NULL) {
         gs_room_abort(lua, GS_ENOMEM);
     }
-    *(struct gs_slice *)lua_newuserdatauv(lua, sizeof(struct gs_slice), 0) = gs_slice_make(lines, size * sizeof *lines);
+    *(struct gs_slice *)lua_newuserdatauv(lua, sizeof(struct gs_slice), 0) = gs_slice_make(lines, size);
     for (size_t i = 0; i < size; i++) {
-        lines[i] = converts ? GS_USE_KEYS : 0;
+        lines[i] = converts ? HARMLESS_LOOP : 0;
     }
     lua_rawsetp(lua, LUA_REGISTRYINDEX, function.source);
     struct bracket open[NESTING_MAX] = {0};
@@ -249,14 +193,9 @@ void gs_fills_scan(lua_State *lua, struct gs_slice source, struct gs_arena *code
     struct gs_token previous = {0};
     for (struct gs_token token;
          (token = gs_token_next(source, previous)).kind != GS_TOKEN_END && depth + 1 < NESTING_MAX; previous = token) {
-        const uint8_t use = classify_use(source, previous, token);
-        lines[token.line] |= converts && use == 2 * GS_USE_KEYS ? 0 : use;
-        lines[token.line] |= (uint16_t)find_habits(source, previous, token, compares);
-        if (is_phrase(source, token, token.text, "while next ( ? ) do local ? , ? = next|")) {
-            (void)take_phrase(source, &token, token.text, "while next ( ? ) do local ?|");
-            lines[token.line] |= (uint16_t)find_loop_habits(source, token, 1, compares);
-            (void)take_phrase(source, &token, token.text, "? , ? = next|");
-        } else if (is_among(token, "([{")) {
+        const uint8_t use = classify_use(source, variables, previous, token);
+        lines[token.line] |= converts && use == OTHER_LOOP ? 0 : use;
+        if (is_among(token, "([{")) {
             const bool is_index = is_among(token, "[") && !is_among(previous, "{,;");
             open[++depth] = (struct bracket){token.line, is_index, 0};
         } else if (!is_among(token, ")]}")) {
@@ -279,17 +218,15 @@ static unsigned read_calling_line(lua_State *lua) {
     (void)lua_rawgetp(lua, LUA_REGISTRYINDEX, caller.source);
     const struct gs_slice *lines = lua_touserdata(lua, -1);
     lua_pop(lua, 1);
-    const bool is_known = lines != NULL && (size_t)caller.currentline < lines->length / sizeof(uint16_t);
-    return is_known ? ((const uint16_t *)lines->bytes)[caller.currentline] : 0;
+    return lines != NULL && (size_t)caller.currentline < lines->length ? lines->bytes[caller.currentline] : 0;
 }
 
-unsigned gs_fills_read_habits(lua_State *lua) {
-    const unsigned flags = read_calling_line(lua);
-    return (flags & GS_HABIT_ITERATES) != 0 ? flags : flags | UNKNOWN_ITERATION;
+bool gs_fills_ignores_key_forms(lua_State *lua) {
+    return (read_calling_line(lua) & (HARMLESS_LOOP | OTHER_LOOP)) == HARMLESS_LOOP;
 }
 
-bool gs_fills_is_harmless(lua_State *lua, enum gs_use use) {
-    return (read_calling_line(lua) & (use | (2 * use))) == use;
+bool gs_fills_extends_length(lua_State *lua) {
+    return (read_calling_line(lua) & EXTENDS_LENGTH) != 0;
 }
 
 enum gs_fill gs_fills_classify(lua_State *lua) {

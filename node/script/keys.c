@@ -5,7 +5,6 @@
 #include "node/script/fills.h"
 #include "node/script/keys_private.h"
 #include "node/script/mistakes.h"
-#include "node/script/places.h"
 #include "node/script/tables.h"
 
 #include <globalstate/map_keys.h>
@@ -42,24 +41,25 @@ struct gs_slice gs_keys_name(lua_State *lua, int index) {
     return gs_slice_make(text, length);
 }
 
-void gs_keys_check_position(lua_State *lua, int index) {
+void gs_keys_check_position(lua_State *lua, int index, bool is_set) {
     int64_t integer = 0;
-    if (lua_type(lua, index) == LUA_TSTRING && gs_keys_have_one_form(lua) && read_digits(lua, index, &integer)) {
-        lua_pushinteger(lua, integer);
-        lua_replace(lua, index);
-    } else if (lua_type(lua, index) == LUA_TSTRING) {
-        gs_script_warn(
-            lua,
-            "the string \"%.32s\" finds nothing in a list, set or leaderboard: search it with ipairs, or use "
-            "tonumber for a position",
-            lua_tostring(lua, index));
+    if (lua_type(lua, index) != LUA_TSTRING) {
+        return;
     }
+    if (is_set || !read_digits(lua, index, &integer)) {
+        gs_room_fail(lua,
+                     "the string \"%.32s\" finds nothing in a list, set or leaderboard: search it with ipairs, or use "
+                     "a number for a position",
+                     lua_tostring(lua, index));
+    }
+    lua_pushinteger(lua, integer);
+    lua_replace(lua, index);
 }
 
 bool gs_keys_may_warn_digits(lua_State *lua) {
     const struct gs_script_context *context = gs_room_of(lua)->context;
     return gs_script_may_warn(lua) && context->call->warns_of_keys && !context->has_warned_of_keys &&
-           !gs_fills_is_harmless(lua, GS_USE_KEYS);
+           !gs_fills_ignores_key_forms(lua);
 }
 
 void gs_keys_check_digits(lua_State *lua, struct gs_slice name) {
@@ -110,6 +110,7 @@ static int map_index(lua_State *lua) {
 
 static int map_insert(lua_State *lua) {
     if (push_other_key(lua, KEY) && has_member(lua)) {
+        gs_mistakes_check_assignment(lua, KEY, VALUE);
         lua_copy(lua, -2, KEY);
         gs_keys_mark(lua, TABLE, GS_MARK_MAP); /* Its integers are names, even if only 1 to n remain. */
     }
@@ -121,8 +122,7 @@ static int map_insert(lua_State *lua) {
         const bool appends = mark == GS_MARK_APPENDED ? position == (lua_Integer)lua_rawlen(lua, TABLE) + 1
                                                       : position == 1 && lua_next(lua, TABLE) == 0;
         const enum gs_fill fill = position != 0 && mark == GS_MARK_COPY ? gs_fills_classify(lua) : GS_FILL_APPEND;
-        const bool is_map = fill == GS_FILL_ID && gs_place_has_integer_keys(lua, NULL) && !gs_keys_have_one_form(lua);
-        gs_keys_mark(lua, TABLE, is_map ? GS_MARK_MAP : appends ? GS_MARK_APPENDED : GS_MARK_COPY);
+        gs_keys_mark(lua, TABLE, appends ? GS_MARK_APPENDED : GS_MARK_COPY);
         if (position == 1 && fill != GS_FILL_APPEND) {
             gs_fills_doubt(lua, TABLE);
         }
@@ -152,14 +152,30 @@ static int map_length(lua_State *lua) {
     return 1;
 }
 
+/* The copy of a set is a list. A string such as "7" that is no position, but an element, shows what was meant. */
 static int list_index(lua_State *lua) {
-    gs_keys_check_position(lua, KEY);
-    (void)lua_rawget(lua, TABLE);
+    lua_pushvalue(lua, KEY);
+    gs_keys_check_position(lua, VALUE, false);
+    if (!has_member(lua) && lua_type(lua, KEY) == LUA_TSTRING) {
+        for (lua_Integer i = 1; lua_rawgeti(lua, TABLE, i) != LUA_TNIL; i++, lua_pop(lua, 1)) {
+            gs_room_spend(lua, i % ENTRIES_PER_STEP == 0);
+            if (lua_rawequal(lua, -1, KEY) || lua_rawequal(lua, -1, VALUE)) {
+                gs_keys_check_position(lua, KEY, true);
+            }
+        }
+    }
     return 1;
 }
 
+static int list_insert(lua_State *lua) {
+    if (lua_type(lua, KEY) == LUA_TSTRING) {
+        gs_keys_match_assigned(lua);
+    }
+    return numbered_insert(lua);
+}
+
 void gs_keys_open(lua_State *lua, bool has_one_form) {
-    static const luaL_Reg list[] = {{"__index", list_index}, {NULL, NULL}};
+    static const luaL_Reg list[] = {{"__index", list_index}, {"__newindex", list_insert}, {NULL, NULL}};
     static const luaL_Reg map[] = {
         {"__len", map_length}, {"__index", map_index}, {"__newindex", map_insert}, {NULL, NULL}};
     static const luaL_Reg numbered[] = {
@@ -170,15 +186,11 @@ void gs_keys_open(lua_State *lua, bool has_one_form) {
                                                       [GS_MARK_COPY] = map,
                                                       [GS_MARK_APPENDED] = map + 1};
     for (int mark = GS_MARK_LIST; mark < GS_MARKS; mark++) {
-        lua_createtable(lua, 1, mark == GS_MARK_LIST ? 1 : 3);
+        lua_createtable(lua, 1, 3);
         luaL_setfuncs(lua, methods[mark], 0);
-        if (mark == GS_MARK_LIST && has_one_form) {
-            lua_pushcfunction(lua, numbered_insert);
-            lua_setfield(lua, -2, "__newindex");
-        }
         lua_pushinteger(lua, mark);
         lua_rawseti(lua, -2, MARK_ELEMENT);
         lua_rawsetp(lua, LUA_REGISTRYINDEX, &marks[mark]);
     }
-    (has_one_form ? gs_keys_open_one_form : gs_keys_open_own)(lua);
+    gs_keys_open_own(lua, has_one_form);
 }

@@ -1,5 +1,4 @@
-/* What the metamethods of marked tables (keys.c) share with those of a script's own tables (keys_one.c and
- * keys_own.c). */
+/* What the metamethods of marked tables (keys.c) share with those of a script's own tables (keys_own.c). */
 #ifndef GS_NODE_SCRIPT_KEYS_PRIVATE_H
 #define GS_NODE_SCRIPT_KEYS_PRIVATE_H
 
@@ -9,25 +8,15 @@
 
 #include <string.h>
 
-enum { TABLE = 1, KEY = 2, VALUE = 3 };        /* the stack indexes of a metamethod's arguments */
-enum { MARK_ELEMENT = 1, TRAITS_ELEMENT = 2 }; /* of a metatable */
+enum { TABLE = 1, KEY = 2, VALUE = 3 };      /* the stack indexes of a metamethod's arguments */
+enum { MARK_ELEMENT = 1, KIND_ELEMENT = 2 }; /* of a metatable */
 enum { PROBE_STEPS = 2 };
 
-/* What is known about a script's own table. Each combination has a metatable, which is created on demand. */
-enum {
-    HAS_DIGITS = 1,   /* It has had a key such as "7". Without one, an integer need not be converted to a string. */
-    HAS_NAMES = 2,    /* `run` has added a string key. */
-    IS_CATALOG = 4,   /* Top-level code has given it an integer key. */
-    IS_CONFUSED = 8,  /* It has kept the two forms of a key apart. */
-    IS_OUTDATED = 16, /* One of these was an integer that was assigned beside its string. */
-    IS_NOTHING = 32,  /* It is the table of `return {}`, or of `return {name = nil}`. */
-    HAS_MOVES = 64,   /* A member has moved to the other form of its key. */
-    TRAITS = 128
-};
-
-/* The parts of gs_keys_open for own tables. */
-void gs_keys_open_own(lua_State *lua);
-void gs_keys_open_one_form(lua_State *lua);
+/* The part of gs_keys_open for own tables. */
+void gs_keys_open_own(lua_State *lua, bool has_one_form);
+/* Replaces the key of the running __newindex with its other form if the table has that. Ends the run then if the action
+ * lacks `oneKeyForm`. */
+void gs_keys_match_assigned(lua_State *lua);
 
 static inline unsigned read_metatable(lua_State *lua, int index, int element) {
     if (lua_getmetatable(lua, index) == 0) {

@@ -70,7 +70,7 @@ bool gs_literal_ends_with_nil(lua_State *lua, int index) {
     }
     /* If the last expression is a call, the constructor adds its slot later. */
     return (slots > length && owns_next_block(table)) ||
-           ((slots == length || (length == 0 && !is_assigned)) && !has_slot(lua, index, length + 2));
+           ((slots == length || length == 0) && !is_assigned && !has_slot(lua, index, length + 2));
 }
 
 /* The start of Lua's CallInfo. */
@@ -126,7 +126,7 @@ static int probe(lua_State *lua) {
 
 static int run_probe(lua_State *lua) {
     luaL_checkversion(lua);
-    gs_keys_open(lua, false);
+    gs_keys_open(lua, true);
     gs_constructors_open(lua);
     const struct gs_slice text = gs_constructors_rewrite(lua, gs_slice_make(probe_source, sizeof probe_source - 1));
     (void)luaL_loadbuffer(lua, (const char *)text.bytes, text.length, "=probe"); /* After an error, the call fails. */

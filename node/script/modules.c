@@ -102,7 +102,7 @@ static void run_chunk(lua_State *lua, struct gs_script_modules *modules, const c
         lua_pop(lua, 1);
         rest = text;
         status = lua_load(lua, read_piece, &rest, chunk, "t");
-        if (status == LUA_OK && modules->has_one_key_form) { /* Its tables would have no marks. */
+        if (status == LUA_OK) { /* Its tables would have no marks. */
             scripts->code = NULL;
             gs_room_fail(lua, "%s:1: tables or expressions are nested too deeply", chunk + 1);
         }

@@ -33,7 +33,8 @@ struct seen {
     const struct gs_script_source *source; /* a map whose members are asked for; NULL: `body` has all */
     const struct gs_script_source *unread; /* of a list at `path` that has no `body` yet; else NULL */
     bool is_list;
-    bool is_counted;      /* of a source: `count` and `body` are those of the names */
+    bool is_set : 1;      /* as in gs_script_found */
+    bool is_counted : 1;  /* of a source: `count` and `body` are those of the names */
     bool is_measured;     /* `count` is known, even without a `body` */
     bool is_indexed;      /* `starts` is valid */
     uint32_t count;       /* elements, members or names */
@@ -199,6 +200,7 @@ static void push_member(lua_State *lua, const struct seen *seen, struct gs_slice
         struct seen *list = push_at(lua, &(struct gs_path){seen->path.depth + 1, names});
         list->unread = seen->source;
         list->is_list = true;
+        list->is_set = found.is_set;
     } else {
         lua_pushnil(lua);
     }
@@ -484,7 +486,7 @@ static void write_seen(lua_State *lua, struct seen *seen, struct gs_buffer *out)
     for (struct batched_walk loop = {.walk.seen = seen}; loop.walk.index < seen->count; loop.walk.index++) {
         struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
         struct gs_slice names[GS_PATH_DEPTH_MAX];
-        struct gs_script_found found = {GS_SCRIPT_VALUE, take_from_batch(lua, &loop, name)};
+        struct gs_script_found found = {.kind = GS_SCRIPT_VALUE, .value = take_from_batch(lua, &loop, name)};
         if (found.value.length == 0) {
             found = find(lua, seen->source, &seen->path, name, seen->source->peek != NULL, names);
         }
@@ -620,7 +622,7 @@ static bool has_elements(const struct seen *seen) {
 }
 
 static int index_list(lua_State *lua, struct seen *list) {
-    gs_keys_check_position(lua, 2);
+    gs_keys_check_position(lua, 2, list->is_set);
     const lua_Integer position = lua_type(lua, 2) == LUA_TNUMBER ? lua_tointeger(lua, 2) : 0;
     if (position >= 1 && !has_elements(list)) {
         read_list(lua, list);

@@ -48,15 +48,13 @@ struct gs_scripts {
     int error;           /* The error that a callback returned, or 0. */
     const char *chunk;   /* The name of the chunk that contains `line`, or NULL. */
     bool is_action;
-    size_t allocations;                /* a count that only grows */
     bool notes_tables;                 /* see literal.h */
     bool has_computed_keys;            /* see constructors.c; valid while an action is compiled */
     const uint8_t *table_end;          /* The end of the newest table. */
     uint64_t action_count;             /* The actions that have ever been compiled. */
     struct gs_script_context *context; /* The state of `ctx` while an action's function runs. */
     /* While Lua parses an action, its arrays are allocated here, so that runs need not copy them. They are all either
-     * temporary or immutable: instructions, constants and debug information. keys_own.c also uses it for notes and
-     * moves. */
+     * temporary or immutable: instructions, constants and debug information. */
     struct gs_arena *code;
     uint64_t *host_steps; /* see gs_script_host; may be NULL */
     int64_t clock_due;    /* The clock is read when `steps_left` falls below this. */

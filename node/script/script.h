@@ -38,6 +38,7 @@ enum gs_script_kind {
 struct gs_script_found {
     enum gs_script_kind kind;
     struct gs_slice value; /* The canonical value, only for GS_SCRIPT_VALUE. */
+    bool is_set;           /* A GS_SCRIPT_LIST is a set or a leaderboard, in which an action may look up no string. */
 };
 
 /* The callbacks through which a script reads a state. Their results must stay valid, and the state unchanged, until the

@@ -104,22 +104,11 @@ uint32_t gs_tables_count(lua_State *lua, int index) {
     return count;
 }
 
-/* Returns the key under which a loop visits the member that lua_next has pushed. */
-static struct key read_visit(lua_State *lua, unsigned habits) {
-    if (habits == 0) {
-        return read_key(lua, -2);
-    }
-    gs_keys_push_visit(lua, 1, habits);
-    const struct key key = read_key(lua, -1);
-    lua_pop(lua, 1);
-    return key;
-}
-
 /* Pushes the key and its value, and returns false if that is nil. */
 static bool push_member(lua_State *lua, int table, const struct key *key) {
     push_key(lua, key);
     lua_pushvalue(lua, -1);
-    return lua_rawget(lua, table) != LUA_TNIL || gs_keys_follow(lua, table);
+    return lua_rawget(lua, table) != LUA_TNIL;
 }
 
 static int step(lua_State *lua) {
@@ -136,14 +125,13 @@ static int step(lua_State *lua) {
 
 int gs_tables_pairs(lua_State *lua) {
     lua_settop(lua, 1);
-    const unsigned habits = gs_keys_prepare_loop(lua, 1, true);
     uint32_t count = gs_tables_count(lua, 1);
     gs_room_spend(lua, (size_t)count * SORT_STEPS);
     struct keys *keys = lua_newuserdatauv(lua, sizeof *keys + count * sizeof *keys->key, 0);
     keys->next = 0;
     keys->count = 0;
     for (lua_pushnil(lua); lua_next(lua, 1) != 0; lua_pop(lua, 1)) {
-        keys->key[keys->count++] = read_visit(lua, habits);
+        keys->key[keys->count++] = read_key(lua, -2);
     }
     qsort(keys->key, count, sizeof *keys->key, compare_keys);
     lua_pushcclosure(lua, step, 2);
@@ -151,10 +139,9 @@ int gs_tables_pairs(lua_State *lua) {
 }
 
 int gs_tables_next(lua_State *lua) {
-    const unsigned habits = gs_keys_prepare_loop(lua, 1, !lua_isnone(lua, 2));
     lua_settop(lua, 2);
     bool from_start = lua_isnil(lua, 2);
-    if (!from_start && gs_keys_have_one_form(lua)) {
+    if (!from_start && gs_room_of(lua)->is_action) {
         gs_keys_match_form(lua, 1, 2);
     }
     struct key from = from_start ? (struct key){0} : read_key(lua, 2);
@@ -162,7 +149,7 @@ int gs_tables_next(lua_State *lua) {
     bool found = false;
     uint32_t count = 0;
     for (lua_pushnil(lua); lua_next(lua, 1) != 0; lua_pop(lua, 1)) {
-        struct key key = read_visit(lua, habits);
+        struct key key = read_key(lua, -2);
         count++;
         if ((from_start || compare_keys(&key, &from) > 0) && (!found || compare_keys(&key, &best) < 0)) {
             best = key;

@@ -335,11 +335,10 @@ static struct key_counts push_pairs(const struct encoder *encoder, int index, bo
     return counts;
 }
 
-/* A table is charged each time that it occurs, so the step limit bounds the expansion of shared tables.
- * `index` has the members of the script's table at `source`, with their original keys. */
-static void encode_table(struct encoder *encoder, int source, int index) {
+/* A table is charged each time that it occurs, so the step limit bounds the expansion of shared tables. */
+static void encode_table(struct encoder *encoder, int index) {
     lua_State *lua = encoder->lua;
-    enter_table(encoder, source);
+    enter_table(encoder, index);
     luaL_checkstack(lua, 2 * SMALL_MAP + STACK_SLOTS, NULL);
     const enum gs_mark mark = gs_keys_read_mark(lua, index);
     const bool may_be_map = mark != GS_MARK_NONE && mark != GS_MARK_LIST;
@@ -348,9 +347,6 @@ static void encode_table(struct encoder *encoder, int source, int index) {
     const uint32_t count = counts.names + counts.integers;
     gs_room_spend(lua, (size_t)count * ENTRY_STEPS);
     encoder->result.nodes += count;
-    if (encoder->type.length > 0 && !counts.is_sequence && gs_keys_are_confused(lua, index, counts.integers > 0)) {
-        fail(encoder, "has had a key both as an integer and as a string: start with json.map() or table.copy");
-    }
     if (mark == GS_MARK_MAP || mark == GS_MARK_NUMBERED || (may_be_map && !counts.is_sequence) ||
         (counts.integers == 0 && mark != GS_MARK_LIST)) {
         if (count == 0) {
@@ -364,7 +360,7 @@ static void encode_table(struct encoder *encoder, int source, int index) {
         (describe_keys(encoder) & (counts.is_sequence ? GS_KEYS_IMPLIED_MAP : GS_KEYS_MAY_BE_MAP)) != 0) {
         (void)push_pairs(encoder, index, true);
         encode_map(encoder, count, true);
-    } else if (mark == GS_MARK_NONE && !counts.is_sequence && gs_keys_have_one_form(lua)) {
+    } else if (mark == GS_MARK_NONE && !counts.is_sequence) {
         if (counts.names == 0) {
             warn_here(encoder, "becomes a map, because its keys are not 1 to n: close the gaps of a list, or create a "
                                "map with json.map()");
@@ -373,7 +369,7 @@ static void encode_table(struct encoder *encoder, int source, int index) {
         encode_map(encoder, count, true);
     } else if (counts.names == 0) {
         const struct gs_script_site *doubt =
-            mark != GS_MARK_LIST && counts.is_sequence ? gs_fills_find_doubt(lua, source) : NULL;
+            mark != GS_MARK_LIST && counts.is_sequence ? gs_fills_find_doubt(lua, index) : NULL;
         if (doubt != NULL && (encoder->type.length == 0 || is_undeclared(encoder))) {
             gs_script_warn_at(lua, *doubt,
                               "this table may be meant as a map, but has the keys 1 to n and becomes a list: pass it "
@@ -408,14 +404,9 @@ static void encode(struct encoder *encoder, int index) {
         gs_write_str(encoder->out, text.bytes, text.length);
         return;
     }
-    case LUA_TTABLE: {
-        const int members = gs_keys_restore(lua, index);
-        encode_table(encoder, index, members);
-        if (members != index) {
-            lua_remove(lua, members);
-        }
+    case LUA_TTABLE:
+        encode_table(encoder, index);
         return;
-    }
     case LUA_TUSERDATA:
         encode_proxy(encoder, index);
         return;
@@ -535,7 +526,6 @@ static void copy(lua_State *lua, int index, uint32_t depth) {
         copy(lua, lua_gettop(lua) - 1, depth + 1);
         lua_rawset(lua, -5);
     }
-    gs_keys_inherit(lua, lua_gettop(lua), index);
 }
 
 static int table_copy(lua_State *lua) {
@@ -556,10 +546,8 @@ static int mark_table(lua_State *lua, const char *function, enum gs_mark mark) {
     } else if (!lua_istable(lua, 1)) {
         gs_room_fail(lua, "%s requires a table, not %s", function, gs_room_type(lua, 1));
     }
-    if (mark == GS_MARK_LIST && gs_keys_have_one_form(lua)) {
+    if (mark == GS_MARK_LIST) {
         gs_keys_convert_digits(lua, lua_gettop(lua));
-    } else if (mark == GS_MARK_LIST) {
-        gs_keys_restore_positions(lua, lua_gettop(lua));
     }
     if (mark != GS_MARK_MAP || gs_keys_read_mark(lua, -1) != GS_MARK_NUMBERED) {
         gs_keys_mark(lua, -1, mark);

@@ -53,13 +53,10 @@ def deploy(regions: Regions, region: str, source: str) -> None:
     """One action comes from a revision, to which a faulty one is rolled back. A PUT overrides the other."""
     node = regions.cluster[region]
     reading = source.replace("local seen =", 'assert(ctx.data("rules").model.holds) local seen =')
-    shared = {}
-    # The action fails if it loses the folder's declaration.
-    shared["actions/gs.all.json"] = {"oneKeyForm": True}
     reading = reading.replace("local seen =", 'assert(#{["1"] = true} == 1) local seen =')
     for holds in ("true", "false"):
         done = backends.apply(node, {f"actions/{NAME}.lua": reading, f"actions/{DUE}.lua": source,
-                                     "data/rules.csv": f"id,holds\nmodel,{holds}\n", **shared})
+                                     "data/rules.csv": f"id,holds\nmodel,{holds}\n"})
         expect("schema apply", (done.returncode, done.stderr), (0, ""))
     expect("schema rollback", backends.schema(node, "rollback").stderr, "")
     expect_status("action", regions.call(region, "PUT", f"/actions/{DUE}", {"source": source + "."}), 200)

@@ -13,7 +13,7 @@ from world import BACKEND, PATIENCE, World
 
 PROGRAM = sys.argv[1]
 FOR_PLAYERS = sorted(path for path in BACKEND.glob("actions/*.json")
-                     if path.stem != "gs.all" and json.loads(path.read_text())["players"])
+                     if json.loads(path.read_text())["players"])
 NUMBERS = itertools.count()
 SECOND, MINUTE, HOUR, DAY = 1000, 60_000, 3_600_000, 86_400_000
 

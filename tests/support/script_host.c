@@ -107,13 +107,6 @@ static int on_has_field(void *context, const struct gs_script_target *target, st
     return 0;
 }
 
-static int on_set_loses_data(void *context, const struct gs_script_target *target, struct gs_slice ops, uint32_t index,
-                             bool *ret_loses, struct gs_problem *problem) {
-    (void)context, (void)ops, (void)index, (void)problem;
-    *ret_loses = !gs_slice_is(target->id, "none");
-    return 0;
-}
-
 void script_host_open(struct script_host *host, const char *state_json) {
     *host = (struct script_host){
         .call = {.host = &host->callbacks,
@@ -122,7 +115,7 @@ void script_host_open(struct script_host *host, const char *state_json) {
                  .region = gs_slice_make("eu", 2),
                  .now_ms = 1800000000000},
         .callbacks = {host, on_read, on_entries, on_change, on_change_once, on_find_name, on_create, on_remove,
-                      on_schedule, on_cancel, NULL, NULL, on_has_field, on_set_loses_data, &host->steps},
+                      on_schedule, on_cancel, NULL, NULL, on_has_field, &host->steps},
     };
     script_state_open(&host->state, state_json);
 }

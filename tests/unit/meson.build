@@ -221,5 +221,5 @@ test('log_vectors', executable('test_log_vectors', files('test_log_vectors.c'), 
 test('log_vectors_model', python3, args: [files('../model/check_log_vectors.py'), log_vectors], suite: 'unit')
 
 # The check that docs/rules.md shows, and further examples.
-test('script_keys', executable('test_script_keys', files('test_script_keys.c'), dependencies: [script_state], include_directories: root_include), args: files('key_programs.lua', 'one_key_programs.lua'), suite: 'unit', timeout: 120)
+test('script_keys', executable('test_script_keys', files('test_script_keys.c'), dependencies: [script_state], include_directories: root_include), args: files('one_key_programs.lua'), suite: 'unit', timeout: 120)
 test('script_examples', executable('test_script_examples', files('test_script_examples.c'), dependencies: [cmocka, script_state], include_directories: root_include), args: files('../../docs/rules.md', 'script_examples.md'), suite: 'unit')

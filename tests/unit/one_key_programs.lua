@@ -1,10 +1,11 @@
--- Runs random programs under `oneKeyForm` in the sandbox, and in a model whose tables have one member for 7 and "7".
+-- Runs random programs in the sandbox, and in a model whose tables have one member for 7 and "7".
 -- Unrelated statements must not change a result, and joining the lines must not change its cost either.
 local run_in_sandbox, seed = ...
 local PROGRAMS, STATEMENTS = 600, 12
 
 -- The model. A table's members are {key, value}, under the integer form of the key.
 
+local NO_POSITION = "finds nothing in a list"
 local models = setmetatable({}, {__mode = "k"})
 
 local function normal(key)
@@ -14,7 +15,15 @@ end
 
 local rule = {}
 
-function rule.__index(t, key) return (models[t].members[normal(key)] or {}).value end
+function rule.__index(t, key)
+  local member = models[t].members[normal(key)]
+  if not member and models[t].has_integers and type(key) == "string" then
+    local is_element = false
+    for i = 1, #t do is_element = is_element or t[i] == normal(key) end
+    if is_element or type(normal(key)) == "string" then error(NO_POSITION, 0) end
+  end
+  return (member or {}).value
+end
 
 function rule.__newindex(t, key, value)
   local model, name = models[t], normal(key)
@@ -66,6 +75,7 @@ end
 
 local MODEL = {
   new = new,
+  append = function(t, value) t[#t + 1] = value end,
   next = next_member,
   pairs = function(t) return next_member, t end,
   list = function(t) return new(plain(t), true) end,
@@ -80,6 +90,7 @@ local MODEL = {
 local PRELUDE = [[
 local function new(t) return t end
 local list = json.list
+local function append(t, value) t[#t + 1] = value end
 local function has_border(t)
   local border = 0
   while t[border + 1] ~= nil do border = border + 1 end
@@ -104,7 +115,13 @@ end
 
 local BODY = [[
 local log, held = {}, 0
-local function say(value) log[#log + 1] = tostring(value) end
+local function say(value) append(log, tostring(value)) end
+local function is_dense(t)
+  local count = 0
+  for _ in pairs(t) do count = count + 1 end
+  for i = 1, count do if t[i] == nil then return false end end
+  return true
+end
 local function show(step, t, first)
   for key, value in step, t, first do
     say(type(key) .. key .. '=' .. value)
@@ -115,12 +132,12 @@ end
 local FORMS = {
   "say(T[A])", "T[A] = V", "T[A] = nil", "T[A] = (T[A] or 0) + V", "T[A] = T[B]", "T[A], T[B] = V, V",
   "held = T[A] or 0", "T[A] = held + V", "T[A] = T[B]\nT[B] = nil", "T[A] = false\nsay(T[B])\nT[A] = V",
-  "show(pairs(T))", "show(next, T)", "show(ipairs(T))", "if T[A] then say((next(T, A))) end",
+  "show(pairs(T))", "show(next, T)", "if is_dense(T) then show(ipairs(T)) end", "if T[A] then say((next(T, A))) end",
   "for k, v in pairs(T) do\nlocal item = k\nheld = held + v\nend\nsay(held)",
   "for k, v in pairs(T) do\nif k == A then break end\nsay(v)\nend",
   "for k in pairs(T) do\nif type(k) == 'string' then T[k] = nil end\nend",
-  "for k, v in pairs(t) do\nu[k] = v\nend", "u = new({[A] = V, [B] = V})", "u = new({V, V, [A] = V})",
-  "say(table.unpack(T, 2, 2))", "table.move({V, V}, 1, 2, 1, T)", "if has_border(u) then u[#u + 1] = V end",
+  "for k, v in pairs(t) do\nu[k] = v\nend", "u = new({[A] = 3, [B] = 3})", "u = new({3, 3, [A] = 3})",
+  "say(table.unpack(T, 2, 2))", "table.move({V, V}, 1, 2, 1, T)", "if has_border(u) then append(u, V) end",
   "if has_border(T) then table.insert(T, V) end", "if has_border(T) then table.insert(T, 1, V) end",
   "if has_border(T) and T[1] then say(table.remove(T, 1)) end", "if has_border(T) then table.sort(T) end",
   "if has_border(T) then say(table.concat(T, '+')) end", "t = list(t)", "held = held + 0 * #T",
@@ -136,7 +153,7 @@ local KINDS = {
   {source = "table.copy(args)", model = "new({['1'] = 4, ['7'] = 5})"},
   {source = "table.copy(ctx.read('hero', 'ada'))", model = "new({['1'] = 4, ['7'] = 5})"},
 }
--- The frozen scan of other actions reacts to each of these.
+-- The scan of the source must let none of these change a result.
 local UNRELATED = {
   "if held == log then held = 0 end", "if type(held) == 'nil' then return end", "for _ in pairs({}) do break end",
   "do local other = {} other[#other + 1] = 1 end", "do local other = {['5'] = 1} end",
@@ -150,12 +167,14 @@ local function fill(form)
 end
 
 local function run(source, members)
-  return run_in_sandbox(source, ('{"a":"return %s"}'):format(members), '{"1":4,"7":5}', true)
+  local result, cost = run_in_sandbox(source, ('{"a":"return %s"}'):format(members), '{"1":4,"7":5}', true)
+  if result:find(NO_POSITION) then return NO_POSITION end
+  return result, cost
 end
 
 math.randomseed(seed)
 for number = 1, PROGRAMS do
-  local kind, members = pick(KINDS), fill(pick({"{}", "{[A] = V}", "{[A] = V, [B] = V}", "{V, V, [A] = V}"}))
+  local kind, members = pick(KINDS), fill(pick({"{}", "{[A] = V}", "{[A] = 6, [B] = 6}", "{6, 6, [A] = 6}"}))
   local body, edited = BODY, BODY
   for _ = 1, math.random(STATEMENTS) do
     local statement = "do " .. fill(pick(FORMS)) .. " end\n"
@@ -168,10 +187,12 @@ for number = 1, PROGRAMS do
   end
   local model = ("local t, u = %s, new(%s)\n%s%s"):format(
     (kind.model or "new(MEMBERS)"):gsub("MEMBERS", members), members, body, ending)
-  local result = assert(load(model, "=program", "t", setmetatable(MODEL, {__index = _G})))()
-  local expected = ('["%s",%s]'):format(result[1], to_json(result[2]))
+  local has_ended, result = pcall(assert(load(model, "=program", "t", setmetatable(MODEL, {__index = _G}))))
+  local expected = has_ended and ('["%s",%s]'):format(result[1], to_json(result[2])) or result
   local actual, cost = run(action(body), members)
-  local joined, joined_cost = run(action(body):gsub("\n", " "), members)
+  -- The prelude keeps its lines, because the guard of `#map + 1` applies to a whole line.
+  local joined, joined_cost = run(action(body):gsub("function run.*", function(code) return (code:gsub("\n", " ")) end),
+    members)
   for name, pair in pairs({
     model = {actual, expected}, joined = {actual, joined}, cost = {cost, joined_cost},
     edited = {actual, (run(action(edited), members))},

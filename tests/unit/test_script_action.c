@@ -19,6 +19,7 @@
 #define STEPS "the limit of 100000 steps was exceeded"
 
 static struct gs_scripts *scripts;
+static bool has_one_key_form = true; /* for run */
 
 static struct gs_slice text_of(const char *text) {
     return gs_slice_make(text, strlen(text));
@@ -48,7 +49,7 @@ static const char *run(const char *source, const char *libraries_json) {
     script_host_open(&host, VALUE);
     host.call.args = gs_slice_make(host.state.value.bytes, host.state.value.length);
     int error = gs_script_compile_action(scripts, text_of(source), gs_slice_make(libraries.bytes, libraries.length),
-                                         false, &script, NULL, &problem);
+                                         has_one_key_form, &script, NULL, &problem);
     gs_buffer_close(&libraries);
     error = error != 0 ? error : gs_script_run_action(script, &host.call, &outcome, &problem);
     if (error == 0) {
@@ -137,7 +138,7 @@ static void changes_can_have_names(void **state) {
     expect_error("ctx.change('h', 'a', {}, {{once = 'r'}})", "{once = NAME}");
     expect_error("ctx.change('h', 'a', {}, {'once', 'r'})", "{once = NAME}");
     expect_error("ctx.change('h', 'a', {}, 'once', 'r')", "{once = NAME}");
-    expect_error("ctx.change('h', 'a', {}, {args.absent, {op = 'set'}})", "options[1] is missing");
+    expect_error("ctx.change('h', 'a', {}, {args.absent, {op = 'set'}})", "{once = NAME}");
     expect_error("ctx.change('h', 'a', {}, {false, {{op = 'set'}}})", "{once = NAME}");
     expect_error("ctx.change('h', 'a', {{path = '/a'}}, {{op = 'set', path = '/b'}})", "{once = NAME}");
 }
@@ -187,6 +188,11 @@ static void a_surplus_argument_is_an_error_if_data_would_be_lost(void **state) {
     expect_error("ctx.delete('h', 'a', 'bag')", "not 3");
     expect_error("ctx.delete('h', 'a', 'bag.axe')", "not 3");
     expect_error("ctx.delete('h', 'a', 'why', {'gold'})", "not 4");
+    expect_error("\nctx.change('h', 'a', {{path = '/a'}}, 'quest-7')", "line 2: ctx.change: the fourth argument");
+    expect_error("ctx.change('h', 'a', {}, {name = 'gift'})", "{once = NAME}");
+    expect_error("ctx.change('h', 'a', {}, args)", "{once = NAME}");
+    expect_error("ctx.change('h', 'a', {}, true)", "{once = NAME}");
+    expect_error("ctx.change('h', 'a', {}, nil, 'r')", "not 5");
     expect_error("ctx.change('h', 'a', {}, nil, {})", "not 5");
     expect_error("ctx.change('h', 'a', {}, 'why', {once = 'r'})", "not 5");
     expect_error("ctx.change('h', 'a', {}, {once = 'r'}, {{op = 'set'}})", "not 5");
@@ -201,13 +207,8 @@ static void a_harmless_surplus_argument_gets_a_warning(void **state) {
            "line 2: ctx.read(type, id) ignores argument 3");
     expect("for i = 1, 20 do ctx.read('h', 'a', i) end",
            "null; warning: line 1: ctx.read(type, id) ignores argument 3");
-    expect("return ctx.change('h', 'a', {{path = '/a'}}, 'quest reward')",
-           "change h a [{\"path\":\"/a\"}]; null; warning: line 1: ctx.change ignores argument 4, because it is not "
-           "{once = NAME}");
+    expect("return ctx.change('h', 'a', {{path = '/a'}}, false)", "change h a [{\"path\":\"/a\"}]; null");
     expect("ctx.reject('no_gold', 'You need 5 gold')", "guard_failed : the action rejected the call: no_gold");
-    expect_warning("ctx.change('h', 'a', {}, {note = 'gift', on = 1})", "argument 4");
-    expect_warning("ctx.change('h', 'a', {}, args)", "argument 4");
-    expect_warning("ctx.change('h', 'a', {}, {{id = 1}})", "argument 4");
     expect_warning("ctx.change('h', 'a', {}, {once = 'r'}, 'why')", "argument 5");
     expect_warning("ctx.delete('h', ('a'):gsub('b', 'c'), 1)", "argument 3");
     expect_warning("ctx.delete('h', 'none', 'bag', {why = 1})", "argument 4");
@@ -229,7 +230,7 @@ static void further_results_are_no_arguments(void **state) {
            "change h a [{\"path\":\"/a\"}]; null");
     expect("local function ops() return {}, {once = 'r'} end return ctx.change('h', 'a', ops())", "once h r []; true");
     expect("local function ops() return {}, {{op = 'set'}} end ctx.change('h', 'a', ops())", "null");
-    expect_warning("ctx.change('h', 'a', {}, tostring(7))", "{once = NAME}");
+    expect_error("ctx.change('h', 'a', {}, tostring(7))", "{once = NAME}");
     expect_error("return ctx.delete('h', 'a', tostring('bag'))", "not 3");
 }
 
@@ -240,7 +241,7 @@ static void a_nil_in_a_path_loses_no_data(void **state) {
     expect_error("\nctx.change('h', 'a', {{path = '/a'}, {op = 'set', path = {'bag', args.absent}}})",
                  "line 2: ctx.change: name 2");
     expect_error("ctx.change('h', 'a', {{op = 'set', path = {args.absent}}})", "ctx.change: name 1");
-    expect_error("ctx.change('h', 'a', {{path = {'bag', nil, 'count'}}})", "path[2] is missing");
+    expect_error("ctx.change('h', 'a', {{path = {'bag', nil, 'count'}}})", "none of which is nil");
     expect_error("local p = {'bag', 'axe'} p[#p] = nil ctx.change('h', 'a', {{op = 'unset', path = p}})", "name 2");
     expect_error("ctx.change('h', 'a', {{op = 'unset', path = {}}})", "use ctx.delete");
     expect("ctx.change('h', 'a', {{op = 'set', path = {}}})", "change h a [{\"op\":\"set\",\"path\":\"\"}]; null");
@@ -259,14 +260,14 @@ static void a_nil_in_a_path_loses_no_data(void **state) {
     }
 }
 
-static void a_shortened_path_is_used(void **state) {
+static void a_path_is_shortened_only_on_purpose(void **state) {
     (void)state;
-    expect(
-        "local p = {'a', 'b'} p[#p] = nil ctx.change('h', 'a', {{op = 'increment', path = p}})",
-        "change h a [{\"op\":\"increment\",\"path\":\"/a\"}]; null; warning: line 1: ctx.change: name 2 of a path is "
-        "nil, so the path ends before it");
-    expect_warning("ctx.change('h', 'none', {{op = 'set', path = {'bag', args.absent}, value = 2}})", "name 2");
-    expect_warning("ctx.entries('h', 'a', {'boards', args.absent})", "name 2 of a path is nil");
+    expect_error("local p = {'a', 'b'} p[#p] = nil ctx.change('h', 'a', {{op = 'increment', path = p}})",
+                 "table.remove");
+    expect_error("ctx.change('h', 'none', {{op = 'set', path = {'bag', args.absent}, value = 2}})", "name 2");
+    expect_error("ctx.entries('h', 'a', {'boards', args.absent})", "ctx.entries: name 2 of a path is nil");
+    expect("local p = {'a', 'b', 'c'} p[4] = 'd' p[4] = nil ctx.change('h', 'a', {{path = p}})",
+           "change h a [{\"path\":\"/a/b/c\"}]; null");
     expect("local p = {} p[1] = 'a' table.insert(p, 'b') p[2] = nil "
            "ctx.change('h', 'a', {{op = 'unset', path = p}, {op = 'unset', path = {[1] = 'b', [2] = 'c'}}})",
            "change h a [{\"op\":\"unset\",\"path\":\"/a\"},{\"op\":\"unset\",\"path\":\"/b/c\"}]; null");
@@ -306,161 +307,54 @@ static void a_key_finds_its_other_form_in_any_table(void **state) {
     expect("local function id(t) return t end return{id{['-3'] = 1}[-3.0] + #{1, 2}, '{', [[{]]} --{\n",
            "[3,\"{\",\"{\"]");
     expect("local t = {} t['10'], t['2'] = 1, 5 t[10] = nil return {t, t[2], table.copy(t)[2]}", "[{\"2\":5},5,5]");
-    expect("local t = {['1'] = 1, ['0'] = 0} for _ in ipairs(t) do error('x') end table.remove(t) return t",
-           "{\"0\":0,\"1\":1}");
+    expect("local t = {['1'] = 1, ['0'] = 0} table.remove(t) return t", "{\"0\":0}");
     expect("return table.copy({nil, 5, 6, [7] = 1})['3']", "6");
     expect("return true ^ 2", "rule_failed : line 1: attempt to perform arithmetic on a boolean value");
     assert_non_null(strstr(run("function run() {} end", "{}"), "near '{'"));
 }
 
-static void both_forms_of_a_key_get_a_warning(void **state) {
+static void a_constructor_has_one_value_for_a_key(void **state) {
     (void)state;
-    expect_warning("local t = {} for _, id in ipairs{'9', '1'} do if not t[id] then t[#t + 1], t[id] = id, 0 end end "
-                   "assert(#t == 2)",
-                   "1 and \"1\" are two keys");
     expect("local t = {['7'] = 1} return t[7]", "1");
     expect("local k = '7' local t = {[k] = 1} return t[7]", "1");
     expect("local k = '7' local t = {a = {}, [k] = 1} return t[7]", "1");
     expect("local t = {a = 0; [7 .. ''] = 1} return t[7]", "1");
     expect("local t = {[7] = 1} t.a = 0 t['-8'] = 2 return {t['7'], t[-8.0], t[''] or t[true] or 3}", "[1,2,3]");
-    expect_warning("local t = {[7] = 1} t['7'] = 2 assert(t[7] == 1)", "7 and \"7\" are two keys");
-    expect_error("local t = {['7'] = 1} t[7] = 0 t[7] = nil ctx.create('h', {bag = t})", "bag has had a key");
-    expect_warning("assert(args.list['1'] == nil)", "use tonumber");
-    expect_warning("assert(table.copy(args.list)['1'] == nil)", "use tonumber");
+    expect("return {5, ['1'] = 5}", "[5]");
+    expect_error("\nreturn {5, ['1'] = 6}", "line 2: this constructor has both 1 and \"1\"");
 }
 
-#define TWO_KEYS(key)                       \
-    "; warning: line 1: " key " and \"" key \
-    "\" are two keys in this table: to make them one, start with json.map() or table.copy"
-
-static void an_assignment_updates_the_member_that_was_found(void **state) {
+static void an_action_that_was_stored_for_two_forms_loses_no_member(void **state) {
     (void)state;
-    expect("local t = {['7'] = 2} t[7] = t[7] + 1 t[7] = t[7] + 0 return t", "{\"7\":3}");
-    expect("local t = {['7'] = 1, a = 1} t[7] = t[7] - 1 t[7] = nil return t", "{\"a\":1}");
-    expect("local t = {} t['7'] = 2 t[7] = t[7] + 1 t[1] = 1 return t[7]", "3");
-    expect("local t = {5, 6} t['2'] = t['2'] + 1 table.insert(t, t['1']) table.remove(t, 1) return t", "[7,5]");
-    expect("local t = {['7'] = 2} return {t[7], t[nil] or t[0/0] or t[t] or 0}", "[2,0]");
-    expect_warning("local t = {['1'] = 2} table.insert(t, t[1] + 1) assert(t['1'] == 2)", "two keys");
-    expect_warning("local t = {[7] = 2} t['7'] = t['7'] or t[7]\nt[7] = nil assert(next(t) == '7')", "two keys");
-    expect_warning("local t = {[7] = 2} t[7], t['7'] = nil, t['7'] assert(next(t) == '7')", "two keys");
-    expect_warning("local t = {[7] = 2} t['7'] = t['7'] + 1 t[7] = nil assert(t['7'] == 3)", "two keys");
-    expect("local t = {[7] = 2} t['7'] = t['7'] + 1 for k in pairs(t) do t[k] = nil end return t[7]",
-           "null" TWO_KEYS("7"));
-    expect_warning("local t = {[7] = 2} for k, v in pairs(t) do local s = k .. '' t[s] = t[s] or v end\n"
-                   "for k in pairs(t) do t[k] = k ~= 7 or nil end assert(t['7'])",
-                   "two keys");
-    expect_warning("local t = {[7] = 2} local v = t['7'] do t['7'] = v end t[7] = nil assert(t['7'] == 2)", "two keys");
-    expect_warning(
-        "local t = {[7] = 2} local v = t['7']\nt['7'] = v - 2 if t[7] == 0 then t[7] = nil end assert(t['7'] == 0)",
-        "two keys");
-    expect("local t = {[7] = 2} t['7'] = t['7'] + 1 t[7] = t[7] - 3 t[7] = nil return next(t)", "null");
-    expect("local t, paid = {[7] = 2}, 0 t['7'] = t['7'] + 1\n"
-           "while next(t) do local k, v = next(t) paid, t[k] = paid + v, nil end return paid",
-           "3");
-    expect("local t = {['1'] = 2} t[1] = t[1] + 1 return {t, table.copy(t)}",
-           "[{\"1\":3},{\"1\":3}]; warning: line 1: this table has the keys 1 to n, but began with strings: pass it to "
-           "json.map or json.list");
-    expect_warning("local t, u = {['1'] = 2}, {} t[1] = t[1] + 1 for k, v in pairs(t) do u[k] = 2 * v end",
-                   "assigned last");
-    expect_warning("local t = {['7'] = 2} t[7] = t[7] + 1 for k, v in next, t do assert(math.type(k), v) end",
-                   "assigned last");
-    expect_warning("local t = {['7'] = 2} t[7] = t[7] or 0 for k in next, t do assert(k) end",
-                   "7 and \"7\" are two keys");
-    expect("local t = {2} t['1'] = t['1'] + 1 return {t, table.copy(t)}", "[[3],[3]]");
-    expect("local t = {2} t['1'] = t['1'] + 1 for k in pairs(t) do if type(k) == 'number' then t[k] = nil end end "
-           "return t",
-           "{\"1\":3}" TWO_KEYS("1"));
-    expect("local t = {['1'] = 2} t[1] = t[1] + 1 for k in pairs(t) do if k ~= tonumber(k) then t[k] = nil end end "
-           "return t",
-           "[3]" TWO_KEYS(
-               "1") "\nline 1: this table may be meant as a map, but has the keys 1 to n and becomes a list: pass "
-                    "it to json.map or json.list");
-    expect("local t = {['1'] = 5, ['3'] = 7, ['5'] = 9} for i = 1, 4 do t[i] = t[i] or 0 end "
-           "return {#t, table.concat(t, ','), table.concat(table.copy(t), ',')}",
-           "[4,\"5,0,7,0\",\"5,0,7,0\"]");
-    expect("local t = {['7'] = 2, ['8'] = 0} t[7] = t[7] + t[8] t[8] = nil return t", "{\"7\":2}");
-    expect_warning("local t = {[7] = 2} assert(t['7']) for k, v in pairs(t) do local s = k .. '' t[s] = v end\n"
-                   "t[7] = nil assert(next(t) == '7')",
-                   "two keys");
-    expect("local t = {[7] = 2, a = 1} t['7'] = t['7'] + 1 t['a'] = nil return t[7]", "3");
-    expect_warning("local t = {[7] = 2} assert(t['7']) for k, v in pairs(t) do t[tostring(k)] = v end\n"
-                   "t[7] = nil assert(next(t) == '7')",
-                   "two keys");
-    expect_warning("local t = {['7'] = 2} assert(t[7]) for _, k in ipairs{'7'} do t[tonumber(k)] = t[k] end\n"
-                   "t['7'] = nil assert(next(t) == 7)",
-                   "two keys");
-    expect("local t, u = {[7] = 2}, {[7] = 2} for k, v in pairs(u) do if t['7'] then t[tostring(k)] = v end end "
-           "\nlocal n = 0 for _ in pairs(t) do n = n + 1 end return n == 1",
-           "true");
+    const char *const conversions[] = {
+        "local t = {[7] = 2}\nt['7'] = t[7] t[7] = nil",
+        "local t = {['7'] = 2}\nt[7] = t[7] + 1",
+        "local t = {['7'] = 2}\nt[7] = nil",
+        "local t = table.copy({2})\nt['1'] = t[1] t[1] = nil",
+        "local t = {4, 5} for k, v in pairs(t) do\nt[tostring(k)] = v t[k] = nil end",
+    };
+    for (size_t i = 0; i < sizeof conversions / sizeof *conversions; i++) {
+        has_one_key_form = false;
+        expect_error(conversions[i], "line 2: ");
+        expect_error(conversions[i], "deploy the action again");
+        has_one_key_form = true;
+        expect(conversions[i], "null");
+    }
+    has_one_key_form = false;
+    assert_non_null(strstr(run("local t = {[7] = 1} t['7'] = 1 function run() end", "{}"), "deploy the action again"));
+    expect("local t = {[7] = 2} local v = t['7'] t[7] = nil t['7'] = v return t", "{\"7\":2}");
+    expect("local t = json.map({[7] = 2}) t['7'] = t[7] + 1 return t", "{\"7\":3}");
+    has_one_key_form = true;
 }
 
-#define WITH_PAY "local t, paid = {['7'] = 2}, 0 local function pay(_, count) paid = paid + count end\n"
-
-static void a_loop_that_selects_keys_has_its_released_result(void **state) {
+static void ipairs_skips_no_member(void **state) {
     (void)state;
-    expect("local t = {['7'] = 2} t[7] = t[7] + 1 for k in pairs(t) do if k == '7' then return t[7] end end",
-           "3" TWO_KEYS("7"));
-    expect_warning("local t, u = {['7'] = 2}, {} t[7] = t[7] or 0\n"
-                   "for k, v in pairs(t) do u[k] = u[k] or 0 u[k] = u[k] + v end assert(u[7] == 2)",
-                   "two keys");
-}
-
-static void a_map_has_one_member_in_every_loop(void **state) {
-    (void)state;
-    expect(WITH_PAY "json.map(t) t[7] = t[7] + 1 local keys = {} for k in pairs(t) do keys[#keys + 1] = k end "
-                    "for _, k in ipairs(keys) do pay(k, t[k]) end return paid",
-           "3");
-}
-
-static void an_assignment_of_the_same_value_is_paid_once(void **state) {
-    (void)state;
-    expect(WITH_PAY
-           "t[7] = t[7] + 1\nt['7'] = math.min(t['7'], 9)\nfor k in pairs(t) do pay(tostring(k), t[k]) end return paid",
-           "3");
-    expect(WITH_PAY "t[7] = t[7] + 1\nt['7'] = math.min(t['7'], 9) return next(t, next(t)) == nil", "true");
-    expect(WITH_PAY "t[7] = t[7] or 0 if next(t) then print(t) end\nfor k, v in pairs(t) do if k ~= 'gold' then pay(0, "
-                    "v) end end return paid",
-           "2");
-    expect(WITH_PAY
-           "t = {[7] = 2} for k, v in next, t do local id = tostring(k) pay(id, v) t[id] = t[id] - 1 end return paid",
-           "2");
-    expect(WITH_PAY "t[7] = math.max(t[7], 1)\nfor k, v in pairs(t) do pay('/bag/' .. k, v) end return paid", "2");
-    expect(WITH_PAY "t[7] = t[7] or 0\nfor k in next, t do pay(tonumber(k), t[k]) end return paid", "2");
-    expect_warning(WITH_PAY "t[7] = (t[7] or 0) + 0\nfor k, v in pairs(t) do pay(k, v) end assert(paid == 2)",
-                   "assigned last");
-    expect_warning(WITH_PAY
-                   "t[7] = t[7] or 0\nt[7] = t[7] + 1\nfor k, v in pairs(t) do pay(k, v) end assert(paid == 3)",
-                   "assigned last");
-}
-
-#define WITH_BUMP "local t = {5, 6} local function bump() local v = t['2']\nt['2'] = v + 1 end "
-
-static void every_use_of_a_table_sees_a_moved_member(void **state) {
-    (void)state;
-    expect(WITH_BUMP "bump() return {t}", "[[5,7]]");
-    expect(WITH_BUMP "bump() return #t", "2");
-    expect(WITH_BUMP "bump() return json.map(t)", "{\"1\":5,\"2\":7}");
-    expect(WITH_BUMP "bump() return table.concat(t, ',')", "\"5,7\"");
-    expect(WITH_BUMP "bump() table.remove(t, 1) table.insert(t, 1) table.sort(t) return t", "[1,7]");
-    expect(WITH_BUMP "local sum = 0 for _, v in pairs(t) do bump() sum = sum + v end return sum", "12");
-    expect(WITH_BUMP "for _ = 1, 3000 do bump() assert(#t == 2) end return t[2]", "3006");
-    assert_string_equal(run(WITH_BUMP "bump() function run() bump() return t end", "{}"), "[5,8]");
-    assert_string_equal(run(WITH_BUMP "bump() table.remove(t) function run() return t end", "{}"), "[5]");
-    expect(WITH_BUMP "bump() return json.list(t)", "[5,7]");
-    expect_error(WITH_BUMP "bump() t[1] = t return t", "contains itself");
-}
-
-static void lookups_of_the_other_form_take_no_memory(void **state) {
-    (void)state;
-    expect("local t, s = {}, ('x'):rep(990) for i = 1, 3000 do t[i .. '000'] = 1 t[i * 1000] = t[i * 1000] end "
-           "for i = 1, 1500 do local u = s .. i end",
-           "null");
-    /* The table is nearly full, and top-level code has only the script's memory. */
-    assert_string_equal(run("local t = {} for i = 1, 1023 do t[i .. '000'] = 1 end "
-                            "for i = 1, 1023 do t[i * 1000] = t[i * 1000] + 1 end function run() return t[7000] end",
-                            "{}"),
-                        "2");
-    expect("local t = {['1'] = 1} t[1] = t[1] + 1 for i = 2, 99 do t[i] = i end return t[1] + #t", "101");
+    expect_error("\nfor _ in ipairs({1, nil, 3}) do end", "line 2: ipairs stops at the missing key 2");
+    expect_error("for _ in ipairs({['2'] = 1}) do end", "use pairs");
+    expect_error("local t = table.copy(args.list) t[1] = nil for _ in ipairs(t) do end", "use pairs");
+    expect_error("for _ in ipairs(json.map({1, a = 2})) do end", "use pairs");
+    expect("for _ in ipairs({1, 2, [0] = 0, n = 2}) do end for _ in ipairs({1, nil, 3}) do break end", "null");
+    expect("local t = {1, 2, 3} for i in ipairs(t) do t[i] = nil end", "null");
 }
 
 static void marking_a_table_costs_no_steps(void **state) {
@@ -554,14 +448,13 @@ static void output_and_tracebacks_are_recorded(void **state) {
 static void values_outside_json_are_errors(void **state) {
     (void)state;
     expect_error("local t = {} t.a = {t} return t", "result.a[1] is a table that contains itself");
-    expect_error("return {1, a = 2}", "result mixes a list and a map");
     expect_error("return json.list({a = 2})", "mixes");
-    expect_error("return json.map({1, ['1'] = 2})", "result.1 has two values");
-    expect_error("return {[7] = true}", "string keys or json.map(table)");
+    expect_error("return json.map({1, ['1'] = 2})", "has both 1 and");
+    expect_error("return json.list({[7] = true})", "string keys or json.map(table)");
     expect_error("local t = table.copy(args.list) t[9] = 1 return t", "result[5] is missing");
     expect_error("local t = {} t[1] = t table.copy(t)", "contains itself");
-    expect_error("return {1, nil, 3}", "result[2] is missing");
-    expect_error("return {[0] = 1}", "result[1] is missing");
+    expect_error("return json.list({1, nil, 3})", "result[2] is missing");
+    expect_error("return json.list({[0] = 1})", "result[1] is missing");
     expect_error("return {[1.5] = 1}", "neither a string nor an integer");
     expect_error("return {x = 0 / 0}", "result.x is NaN or infinite");
     expect_error("return math.huge", "NaN or infinite");
@@ -859,17 +752,13 @@ int main(void) {
         cmocka_unit_test(a_harmless_surplus_argument_gets_a_warning),
         cmocka_unit_test(further_results_are_no_arguments),
         cmocka_unit_test(a_nil_in_a_path_loses_no_data),
-        cmocka_unit_test(a_shortened_path_is_used),
+        cmocka_unit_test(a_path_is_shortened_only_on_purpose),
         cmocka_unit_test(values_keep_their_kind),
         cmocka_unit_test(integers_are_names_in_maps),
         cmocka_unit_test(a_key_finds_its_other_form_in_any_table),
-        cmocka_unit_test(both_forms_of_a_key_get_a_warning),
-        cmocka_unit_test(an_assignment_updates_the_member_that_was_found),
-        cmocka_unit_test(an_assignment_of_the_same_value_is_paid_once),
-        cmocka_unit_test(a_loop_that_selects_keys_has_its_released_result),
-        cmocka_unit_test(a_map_has_one_member_in_every_loop),
-        cmocka_unit_test(every_use_of_a_table_sees_a_moved_member),
-        cmocka_unit_test(lookups_of_the_other_form_take_no_memory),
+        cmocka_unit_test(a_constructor_has_one_value_for_a_key),
+        cmocka_unit_test(an_action_that_was_stored_for_two_forms_loses_no_member),
+        cmocka_unit_test(ipairs_skips_no_member),
         cmocka_unit_test(marking_a_table_costs_no_steps),
         cmocka_unit_test(paths_that_can_lose_their_last_name_are_found),
         cmocka_unit_test(a_copy_of_an_empty_map_can_become_a_list),

@@ -26,8 +26,8 @@ static const char *const actions[] = {
     "function run(ctx, args) local copy = table.copy(args) copy.bag[8] = json.list() table.insert(copy.tags, 'a') "
     "table.sort(copy.tags, function(a, b) return a .. '' < b end) print(copy, args, 1.5) "
     "ctx.change('hero', 'a', {{op = 'set', path = {}, value = copy}}) return ctx.entries('h', 'a', {'b'}, {n = 1}) end",
-    "function run(ctx, args) local path = {'bag', 'axe', 'n'} path[#path] = nil "
-    "ctx.change('h', 'none', {{op = 'set', path = path, value = {n = args.tags.red or 1}}}, 'gift') "
+    "function run(ctx, args) local path = {'bag', 'axe', 'n'} table.remove(path) "
+    "ctx.change('h', 'none', {{op = 'set', path = path, value = {n = args.tags['9'] or 1}}}, {once = 'gift'}, 'why') "
     "ctx.delete('h', 'b', 'cleanup') end",
     RECURSION "function run(ctx, args) local long = ('ab'):rep(5000) local words = {} "
               "for word in ('a b c'):gmatch('%a') do words[#words + 1] = ('%5s'):format(word):upper() end "

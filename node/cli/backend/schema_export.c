@@ -77,8 +77,7 @@ static int write_sources(struct writer *writer, const struct gs_schema_file *fil
 }
 
 /* Adds the content of a JSON file to `present`. It is empty if the file is invalid, or is required and missing. */
-static int read_present(const struct writer *writer, const char *path, const struct gs_schema_file *file,
-                        struct gs_schema_folder *present) {
+static int read_present(const char *path, const struct gs_schema_file *file, struct gs_schema_folder *present) {
     struct gs_buffer value = {0};
     if (file->kind == GS_FILE_ACTION && access(path, F_OK) != 0) {
         gs_write_map(&value, 0);
@@ -87,7 +86,9 @@ static int read_present(const struct writer *writer, const char *path, const str
         value.length = 0;
     }
     if (file->kind == GS_FILE_ACTION && value.length > 0) {
-        gs_schema_folder_complete(writer->before, &value);
+        const bool is_valid = gs_action_definition_complete(&value, NULL) == 0;
+        gs_items_set(&value, gs_characters_of(GS_ONE_KEY_FORM), (struct gs_slice){});
+        value.length = is_valid ? value.length : 0;
     }
     int error = value.failed != 0
                     ? value.failed
@@ -112,13 +113,8 @@ static int write_action(struct writer *writer, const struct gs_schema_file *file
     struct gs_buffer rest = {0};
     gs_buffer_append(&rest, file->definition.bytes, file->definition.length);
     int error = rest.failed != 0 ? rest.failed : write_sources(writer, file, &rest);
-    const bool differs = !gs_schema_text_equal(present, gs_contents_of(&rest));
-    if (writer->before->has_one_key_form) { /* Only an exception needs the member. */
-        const bool is_declared = gs_map_get(file->definition, GS_ONE_KEY_FORM).length > 0;
-        gs_items_set(&rest, gs_characters_of(GS_ONE_KEY_FORM), gs_characters_of(is_declared ? "" : "\xc2"));
-    }
-    error = error != 0 ? error : rest.failed;
-    error = error != 0 || !differs ? error : write_json(writer, path, (struct gs_slice){0}, gs_contents_of(&rest));
+    gs_items_set(&rest, gs_characters_of(GS_ONE_KEY_FORM), (struct gs_slice){}); /* a deployment adds it */
+    error = error != 0 ? error : write_json(writer, path, present, gs_contents_of(&rest));
     gs_buffer_close(&rest);
     return error;
 }
@@ -144,7 +140,7 @@ static int write_definition(struct writer *writer, const struct gs_schema_file *
     char path[PATH_MAX];
     int error = gs_schema_folder_path(writer->directory, file->kind, gs_characters_of(file->name), ".json", path,
                                       writer->problem);
-    error = error != 0 ? error : read_present(writer, path, file, &present);
+    error = error != 0 ? error : read_present(path, file, &present);
     if (error == 0) {
         error =
             (file->kind == GS_FILE_TYPE ? write_type : write_action)(writer, file, path, present.files[0].definition);
@@ -227,21 +223,6 @@ static int list_unused_tables(const char *directory, const struct gs_schema_fold
     return error;
 }
 
-/* A new directory gets the declaration for all actions if a stored one has it, so that later actions get it too. */
-static int share_key_form(struct writer *writer, const struct gs_schema_folder *stored) {
-    char path[PATH_MAX];
-    bool is_declared = false;
-    for (uint32_t i = 0; i < stored->count; i++) {
-        is_declared |= stored->files[i].kind == GS_FILE_ACTION &&
-                       gs_map_get(stored->files[i].definition, GS_ONE_KEY_FORM).length > 0;
-    }
-    (void)snprintf(path, sizeof path, "%s/actions", writer->directory);
-    const struct gs_slice text = gs_characters_of("{\"" GS_ONE_KEY_FORM "\": true}\n");
-    return is_declared && access(path, F_OK) != 0
-               ? update_file(writer, GS_FILE_ACTION, gs_characters_of(GS_ALL_ACTIONS_NAME), ".json", &text)
-               : 0;
-}
-
 int gs_schema_export(const char *directory, const struct gs_schema_folder *stored, uint32_t *ret_written,
                      struct gs_problem *problem) {
     uint32_t written = 0;
@@ -250,7 +231,6 @@ int gs_schema_export(const char *directory, const struct gs_schema_folder *store
         error = compare_libraries(stored, i, problem);
     }
     error = error != 0 ? error : make_directory(directory, problem);
-    error = error != 0 ? error : share_key_form(&(struct writer){.directory = directory, .problem = problem}, stored);
     struct gs_schema_folder before = {.shards = stored, .shard_count = 1};
     (void)gs_schema_folder_scan(directory, &before, NULL);
     for (uint32_t i = 0; i < stored->table_count && error == 0; i++) {

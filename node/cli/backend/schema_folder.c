@@ -374,7 +374,14 @@ static int read_type(struct reader *reader, const struct entry *entry, const cha
     return error != 0 || !entry->has_lua ? error : add_source(reader, lua, definition, gs_characters_of("check"));
 }
 
-/* An invalid file fails the whole directory, because it concerns every action. */
+static int complete_action(const char *path, struct gs_buffer *definition, struct gs_problem *problem) {
+    struct gs_problem cause = {};
+    return gs_action_definition_complete(definition, &cause) == 0
+               ? 0
+               : gs_problem_set(problem, GS_EINVAL, NULL, "%s: \"" GS_ONE_KEY_FORM "\" %s", path, cause.detail);
+}
+
+/* The file can only declare what every action gets. An invalid one fails the whole directory. */
 static int read_shared_members(struct reader *reader, struct gs_problem *problem) {
     const struct gs_slice name = gs_characters_of(GS_ALL_ACTIONS_NAME);
     const struct entry *entry = find_entry(&reader->listings[GS_FILE_ACTION], name);
@@ -385,33 +392,20 @@ static int read_shared_members(struct reader *reader, struct gs_problem *problem
     }
     int error = gs_schema_folder_path(reader->directory, GS_FILE_ACTION, name, ".json", path, problem);
     error = error != 0 ? error : read_object(path, "{\"" GS_ONE_KEY_FORM "\":true}", &members, problem);
-    for (struct gs_items each = gs_items_of(gs_contents_of(&members)); error == 0 && gs_items_next(&each);) {
-        reader->folder->has_one_key_form = gs_slice_is(each.value, "\xc3");
-        if (!gs_slice_is(each.name, GS_ONE_KEY_FORM) || gs_value_kind(each.value) != GS_KIND_BOOL) {
-            error = gs_problem_set(problem, GS_EINVAL, NULL,
-                                   "%s: \"%.*s\" is invalid; the file may have only \"" GS_ONE_KEY_FORM
-                                   "\", which is true or false",
-                                   path, (int)each.name.length, (const char *)each.name.bytes);
-        }
+    error = error != 0 ? error : complete_action(path, &members, problem);
+    if (error == 0 && gs_items_of(gs_contents_of(&members)).left > 1) {
+        error = gs_problem_set(problem, GS_EINVAL, NULL,
+                               "%s may have only \"" GS_ONE_KEY_FORM "\"; declare the rest for each action", path);
     }
     gs_buffer_close(&members);
     return error == 0 || error == GS_ENOMEM ? error : GS_EINVAL;
-}
-
-void gs_schema_folder_complete(const struct gs_schema_folder *folder, struct gs_buffer *members) {
-    if (folder->has_one_key_form && gs_map_get(gs_contents_of(members), GS_ONE_KEY_FORM).length == 0) {
-        gs_items_set(members, gs_characters_of(GS_ONE_KEY_FORM), gs_characters_of("\xc3"));
-    }
 }
 
 /* `json` and `lua` are the paths of the files, or NULL for a file that does not exist. */
 static int read_action(struct reader *reader, const char *json, const char *lua, struct gs_buffer *definition) {
     struct gs_problem *problem = &reader->problem;
     if (lua == NULL) {
-        return gs_problem_set(problem, GS_EINVAL, NULL,
-                              "%s has no source; add a .lua file of the same name, or name it " GS_ALL_ACTIONS_NAME
-                              ".json if it is for all actions",
-                              json);
+        return gs_problem_set(problem, GS_EINVAL, NULL, "%s has no source; add a .lua file of the same name", json);
     }
     int error = json == NULL ? 0 : read_object(json, "{\"players\":true}", definition, problem);
     if (error == 0 && gs_map_get(gs_contents_of(definition), "lib").length > 0) {
@@ -419,9 +413,7 @@ static int read_action(struct reader *reader, const char *json, const char *lua,
                               json);
     }
     error = error != 0 ? error : add_source(reader, lua, definition, gs_characters_of("source"));
-    if (error == 0) {
-        gs_schema_folder_complete(reader->folder, definition);
-    }
+    error = error != 0 ? error : complete_action(json != NULL ? json : lua, definition, problem);
     return error != 0 ? error : add_libraries(reader, lua, definition);
 }
 

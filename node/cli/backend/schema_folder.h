@@ -3,8 +3,8 @@
  *     TYPE.json           the schema of an aggregate type
  *     TYPE.lua            its check (optional); a member "check" of TYPE.json must have the same text
  *     actions/NAME.lua    the source of an action
- *     actions/NAME.json   its `players`, `args`, `result`, `keys`, `oneKeyForm`, `storedIn` and `redraw` (optional)
- *     actions/gs.all.json the `oneKeyForm` of every action that has none of its own (optional)
+ *     actions/NAME.json   its `players`, `args`, `result`, `keys`, `storedIn` and `redraw` (optional)
+ *     actions/gs.all.json `"oneKeyForm":true`, which has no effect (optional)
  *     lib/NAME.lua        a library, which actions load with require("NAME"); NAME may contain slashes
  *     data/NAME.csv       a table, which actions read with ctx.data("NAME"); or data/NAME.json
  *     data/.tables        lines NAME or !NAME, which say that a file is a table or not (optional)
@@ -73,10 +73,9 @@ struct gs_schema_folder {
     uint32_t count, capacity;
     struct gs_schema_table *tables; /* sorted by name */
     uint32_t table_count, table_capacity;
-    bool has_one_key_form; /* actions/gs.all.json declares it */
-    bool has_revisions;    /* the folder is from a node, and the deployment can be a revision */
-    bool reads_tables;     /* some action uses ctx.data */
-    bool skips_data; /* a file in data/ is no table, but could be one with other `shards`; the last note says so */
+    bool has_revisions; /* the folder is from a node, and the deployment can be a revision */
+    bool reads_tables;  /* some action uses ctx.data */
+    bool skips_data;    /* a file in data/ is no table, but could be one with other `shards`; the last note says so */
     struct gs_schema_messages warnings;  /* a sentence for each source that is unused or ambiguous */
     struct gs_schema_messages misplaced; /* the paths of files that resemble sources, but are not read */
     struct gs_schema_messages ignored;   /* the paths of files that are no sources, such as README.md */
@@ -118,9 +117,6 @@ const char *gs_schema_folder_subdirectory(enum gs_file_kind kind);
  * it is that file's path. Returns 0, or GS_EINVAL if the name is invalid or the path is too long. */
 int gs_schema_folder_path(const char *directory, enum gs_file_kind kind, struct gs_slice name, const char *suffix,
                           char ret_path[PATH_MAX], struct gs_problem *problem);
-
-/* Gives the members of an action's JSON file the folder's declaration, unless they have their own. */
-void gs_schema_folder_complete(const struct gs_schema_folder *folder, struct gs_buffer *members);
 
 #define GS_ALL_ACTIONS_NAME "gs.all" /* no action can have this name, and an older command rejects the file */
 #define GS_TABLE_LIST_NAME ".tables"

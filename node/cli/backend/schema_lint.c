@@ -290,7 +290,6 @@ static int lint_action(struct linter *linter, const struct gs_schema_file *file)
                            .libraries = action.lib,
                            .cache = &linter->cache,
                            .is_action = true,
-                           .has_one_key_form = action.has_one_key_form,
                            .keys = keys[action.keys],
                            .has_action = has_action,
                            .correct_type = correct_type,

@@ -139,7 +139,9 @@ static int invoke(struct gs_action_run *run, struct gs_script_pause *pause, stru
         call->revision = gs_slice_make(copy, length);
     }
     gs_timing_lap(run->core->timing, GS_TIMING_WORK);
+    run->outcome = outcome;
     error = run->core->config.scripts->run_action(action->script, &input, outcome, problem);
+    run->outcome = nullptr;
     gs_timing_lap(run->core->timing, GS_TIMING_LUA);
     call->steps += outcome->steps;
     if (outcome->has_drawn) {
@@ -167,7 +169,6 @@ static int run_function(struct gs_action_run *run, struct gs_slice *args, struct
     const int error = invoke(run, NULL, args, &outcome, problem);
     call->output = outcome.output;
     call->traceback = outcome.traceback;
-    run->has_copied = outcome.has_copied;
     if (outcome.has_drawn && run->command->request.write.repeat != NULL) {
         run->command->request.write.repeat->has_drawn = true;
     }

@@ -1,52 +1,40 @@
 #include "node/core/actions/discards.h"
 
+#include "node/base/assertion.h"
 #include "node/base/items.h"
 #include "node/core/rules/rules.h"
+#include "node/core/write/prepare.h"
 #include "node/model/op_properties.h"
 
 #include <globalstate/fields.h>
 #include <globalstate/timers.h>
 
-enum { COMPARED_BYTES_MAX = 1024 * 1024 /* of one run; beyond it, a replaced operation only gets a warning */ };
-enum { COMPARED_PATHS_MAX = 50000 /* of one run, in the search for a repeated unset */ };
+#include <string.h>
 
-/* The position of an operation with a name, and the end of the list that ctx.change received it in. */
-struct gs_named_op {
-    uint32_t index, list_end;
+enum { BYTES_PER_STEP = 64, COMPARISONS_PER_STEP = 16 };
+
+struct gs_watched_op {
+    uint32_t index;    /* among the target's operations */
+    uint32_t list_end; /* the end of the list that ctx.change received it in */
+    bool is_named;
 };
-
-enum effect { KEPT, DOUBTFUL, LOST };
 
 /* The values of a field. An empty slice stands for an absent one. */
 struct field {
-    struct gs_slice old;  /* before the named operation, apart from the call's increments */
-    struct gs_slice last; /* what the replacing operation leaves */
+    struct gs_slice old;  /* before the earlier operation, apart from the call's increments */
+    struct gs_slice last; /* what the later operation leaves */
     double added;         /* the sum of the increments in between */
 };
 
-int gs_discards_watch(struct gs_action_run *run, struct gs_action_target *target, uint32_t count, bool is_named) {
-    const uint32_t end = target->change->op_count;
-    for (uint32_t i = end - count; i < end; i++) {
-        const struct gs_op *op = &target->change->ops[i];
-        if (is_named || op->kind == GS_OP_INCREMENT_ONCE) {
-            if (gs_arena_grow(run->arena, &target->watched, target->watched_count, &target->watched_capacity, 4,
-                              sizeof *target->watched) != 0) {
-                return GS_ENOMEM;
-            }
-            target->watched[target->watched_count++] = (struct gs_named_op){i, end};
-        }
-    }
-    return 0;
+static bool is_same(struct gs_slice a, struct gs_slice b) {
+    return a.length == b.length && (a.length == 0 || memcmp(a.bytes, b.bytes, a.length) == 0);
 }
 
-static bool is_write(const struct gs_op *op) {
-    return !gs_op_has(op->kind, GS_OPS_WRITES_NO_VALUE) && !gs_path_is_timer(&op->path);
-}
-
+/* The paths of one call mostly differ in their last names. */
 static bool is_within(const struct gs_path *path, const struct gs_path *outer) {
     bool is = outer->depth <= path->depth;
-    for (uint32_t i = 0; is && i < outer->depth; i++) {
-        is = gs_slice_compare(outer->names[i], path->names[i]) == 0;
+    for (uint32_t i = outer->depth; is && i > 0; i--) {
+        is = is_same(outer->names[i - 1], path->names[i - 1]);
     }
     return is;
 }
@@ -55,15 +43,34 @@ static bool replaces(const struct gs_op *op, const struct gs_path *path) {
     return (op->kind == GS_OP_SET || op->kind == GS_OP_UNSET) && is_within(path, &op->path);
 }
 
-static struct gs_slice member_of(struct gs_slice value, struct gs_slice name) {
-    return gs_items_of(value).is_map ? gs_items_find(value, name) : (struct gs_slice){0};
+static bool is_increment(const struct gs_op *op) {
+    return op->kind == GS_OP_INCREMENT || op->kind == GS_OP_INCREMENT_ONCE;
+}
+
+static bool removes_element(const struct gs_op *op) {
+    return op->kind == GS_OP_REMOVE || op->kind == GS_OP_REMOVE_RW || op->kind == GS_OP_REMOVE_MEMBER ||
+           ((op->kind == GS_OP_DELETE || op->kind == GS_OP_DELETE_ENTRIES) && op->ids != nullptr);
+}
+
+/* True if `later` concerns the field or the element that `earlier` has removed. */
+static bool follows_removal(const struct gs_op *earlier, const struct gs_op *later) {
+    if (earlier->kind == GS_OP_UNSET) {
+        return is_within(&later->path, &earlier->path);
+    }
+    if (!removes_element(earlier) || !is_within(&later->path, &earlier->path)) {
+        return false;
+    }
+    if (earlier->ids != nullptr) {
+        return later->ids != nullptr && gs_dot_compare(earlier->ids, later->ids) == 0;
+    }
+    return earlier->member.length > 0 ? is_same(earlier->member, later->member) : is_same(earlier->value, later->value);
 }
 
 /* Returns the value that an operation leaves at a path that it replaces. */
 static struct gs_slice value_left(const struct gs_op *op, const struct gs_path *path) {
-    struct gs_slice value = op->kind == GS_OP_SET ? op->value : (struct gs_slice){0};
+    struct gs_slice value = op->kind == GS_OP_SET ? op->value : (struct gs_slice){};
     for (uint32_t i = op->path.depth; i < path->depth; i++) {
-        value = member_of(value, path->names[i]);
+        value = gs_items_of(value).is_map ? gs_items_find(value, path->names[i]) : (struct gs_slice){};
     }
     return value;
 }
@@ -75,176 +82,191 @@ static double number_of(struct gs_slice value) {
     return kind == GS_KIND_INT ? (double)gs_read_int(&reader) : kind == GS_KIND_DOUBLE ? gs_read_double(&reader) : 0;
 }
 
+/* Returns a member of a map whose names are requested in their order. */
+static struct gs_slice advance_to(struct gs_items *map, struct gs_slice name) {
+    while ((map->value.length == 0 || gs_slice_compare(map->name, name) < 0) && gs_items_next(map)) {
+    }
+    return is_same(map->name, name) ? map->value : (struct gs_slice){};
+}
+
+/* True if `last` has the `old` value of a member, at any depth, that `wanted` has changed. */
+static bool reverts(struct gs_slice old, struct gs_slice wanted, struct gs_slice last) {
+    if (is_same(wanted, old) || is_same(last, old) || !gs_items_of(wanted).is_map || !gs_items_of(last).is_map) {
+        return is_same(last, old) && !is_same(wanted, old);
+    }
+    bool does = false;
+    struct gs_items olds = gs_items_of(old), lasts = gs_items_of(last);
+    for (struct gs_items each = gs_items_of(wanted); !does && gs_items_next(&each);) {
+        does = reverts(advance_to(&olds, each.name), each.value, advance_to(&lasts, each.name));
+    }
+    struct gs_items kept = gs_items_of(wanted);
+    lasts = gs_items_of(last);
+    for (olds = gs_items_of(old); !does && olds.is_map && gs_items_next(&olds);) {
+        does = advance_to(&kept, olds.name).length == 0 && is_same(advance_to(&lasts, olds.name), olds.value);
+    }
+    return does;
+}
+
 static bool has_element(struct gs_slice list, struct gs_slice element) {
     bool has = false;
     for (struct gs_items each = gs_items_of(list); !has && gs_items_next(&each);) {
-        has = gs_slice_compare(each.value, element) == 0;
+        has = is_same(each.value, element);
     }
     return has;
 }
 
-static enum effect judge_value(struct gs_slice old, struct gs_slice wanted, struct gs_slice last, size_t *bytes) {
-    if (gs_slice_compare(wanted, last) == 0 || gs_slice_compare(wanted, old) == 0) {
-        return KEPT;
-    }
-    struct gs_items each = gs_items_of(wanted);
-    if (!each.is_map || !gs_items_of(last).is_map) {
-        return last.length == 0 || gs_slice_compare(last, old) == 0 ? LOST : DOUBTFUL;
-    }
-    enum effect worst = KEPT;
-    while (worst != LOST && gs_items_next(&each)) {
-        *bytes += old.length + last.length;
-        const enum effect effect = *bytes > COMPARED_BYTES_MAX ? DOUBTFUL
-                                                               : judge_value(member_of(old, each.name), each.value,
-                                                                             member_of(last, each.name), bytes);
-        worst = effect > worst ? effect : worst;
-    }
-    return worst;
-}
-
-static enum effect judge(const struct gs_op *op, const struct field *field, size_t *bytes) {
-    const double by = number_of(op->value);
-    const double gain = number_of(field->last) - number_of(field->old);
-    const bool is_true = gs_item_is_true(field->last);
+/* True if the field's last value has the effect of `op`. The same copy may be edited and saved several times. */
+static bool is_kept(const struct gs_op *op, const struct field *field) {
     switch (op->kind) {
     case GS_OP_INCREMENT:
     case GS_OP_INCREMENT_ONCE:
-        if (by == 0 || gain == field->added || gain == by) {
-            return KEPT;
-        }
-        return gain == field->added - by || gain == 0 ? LOST : DOUBTFUL;
+        return number_of(field->last) == number_of(field->old) + field->added;
     case GS_OP_SET:
-        return judge_value(field->old, op->value, field->last, bytes);
+        return gs_items_of(op->value).is_map && gs_items_of(field->last).is_map
+                   ? !reverts(field->old, op->value, field->last)
+                   : is_same(op->value, field->last);
     case GS_OP_UNSET:
-        return judge_value(field->old, (struct gs_slice){0}, field->last, bytes);
+        return field->last.length == 0;
     case GS_OP_ADD:
-        return has_element(field->last, op->value) ? KEPT : LOST;
     case GS_OP_REMOVE:
-        return has_element(field->last, op->value) ? LOST : KEPT;
+        return has_element(field->last, op->value) == (op->kind == GS_OP_ADD);
     case GS_OP_ENABLE:
-        return is_true ? KEPT : LOST;
     case GS_OP_DISABLE:
-        return is_true ? LOST : KEPT;
+        return gs_item_is_true(field->last) == (op->kind == GS_OP_ENABLE);
     case GS_OP_MAX:
-        return field->last.length > 0 && number_of(field->last) >= by ? KEPT : LOST;
+        return field->last.length > 0 && number_of(field->last) >= number_of(op->value);
     case GS_OP_MIN:
-        return field->last.length > 0 && number_of(field->last) <= by ? KEPT : LOST;
+        return field->last.length > 0 && number_of(field->last) <= number_of(op->value);
     default:
-        return field->last.length == 0 || gs_slice_compare(field->last, field->old) == 0 ? LOST : DOUBTFUL;
+        return false;
     }
 }
 
-/* `stored` receives the bytes that the result may point to. */
-static int trace_field(struct gs_action_run *run, const struct gs_action_target *target, uint32_t named, uint32_t later,
-                       struct gs_buffer *stored, struct field *ret_field) {
-    const struct gs_op *ops = target->change->ops;
-    const struct gs_path *path = &ops[named].path;
+/* `stored` receives the bytes that the result may point to. Only a state that the function has read can be copied. */
+static int trace_field(struct gs_action_run *run, const struct gs_action_target *target, const struct gs_op *earlier,
+                       const struct gs_op *later, struct gs_buffer *stored, struct field *ret_field) {
     const struct gs_rules *rules = gs_rules_find(run->core, target->key.aggregate_type);
-    struct gs_path resolved = *path;
-    if (target->state != NULL && path->depth == 0) {
-        gs_aggregate_write_value(target->state, stored);
-    } else if (target->state != NULL) {
-        if (gs_schema_resolve_path(rules != NULL ? &rules->schema : NULL, target->state, run->arena, &resolved) != 0) {
+    const struct gs_aggregate *state = target->is_read ? target->state : nullptr;
+    struct gs_path path = earlier->path;
+    if (state != nullptr && path.depth == 0) {
+        gs_aggregate_write_value(state, stored);
+    } else if (state != nullptr) {
+        if (gs_schema_resolve_path(rules != nullptr ? &rules->schema : nullptr, state, run->arena, &path) != 0) {
             return GS_ENOMEM;
         }
-        (void)gs_aggregate_field(target->state, &resolved, stored);
+        (void)gs_aggregate_field(state, &path, stored);
     }
-    *ret_field = (struct field){.old = gs_contents_of(stored), .last = value_left(&ops[later], path)};
-    for (uint32_t i = 0; i < later; i++) {
-        if (i < named && replaces(&ops[i], path)) {
-            ret_field->old = value_left(&ops[i], path);
-            ret_field->added = 0;
-        } else if ((ops[i].kind == GS_OP_INCREMENT || ops[i].kind == GS_OP_INCREMENT_ONCE) &&
-                   is_within(path, &ops[i].path)) {
-            ret_field->added += number_of(ops[i].value);
+    struct field field = {.old = gs_contents_of(stored), .last = value_left(later, &earlier->path)};
+    for (const struct gs_op *op = target->change->ops; is_increment(earlier) && op < later; op++) {
+        if (replaces(op, &earlier->path)) {
+            field.old = value_left(op, &earlier->path);
+            field.added = 0;
+        } else if (is_increment(op) && is_within(&earlier->path, &op->path)) {
+            field.added += number_of(op->value);
         }
     }
+    run->steps += ((stored->length + later->value.length) / BYTES_PER_STEP) + (run->op_count / COMPARISONS_PER_STEP);
+    *ret_field = field;
     return stored->failed;
 }
 
-/* False if `later` names the field itself, removes it, or sets its parent to a new empty table. */
-static bool saves_copy(const struct gs_action_run *run, const struct gs_op *named, const struct gs_op *later,
-                       const struct field *field) {
-    const bool restores = gs_slice_compare(field->last, field->old) == 0;
-    if (later->kind != GS_OP_SET || (gs_items_of(later->value).left == 0 && !run->has_copied)) {
-        return false;
-    }
-    return later->path.depth < named->path.depth ? restores || field->last.length > 0
-                                                 : later->path.depth == 0 && (restores || run->change_count == 1);
-}
-
-/* Without `failure`, it only warns. */
-static int report(const struct gs_action_run *run, const struct gs_action_target *target, const struct gs_op *op,
-                  const char *fault, const char *advice, struct gs_problem *failure) {
+static int describe(const struct gs_action_target *target, const struct gs_op *op, const char *fault,
+                    const char *advice, struct gs_problem *problem) {
     const struct gs_slice type = target->key.aggregate_type;
-    struct gs_buffer path = {0};
-    struct gs_problem warning;
+    struct gs_buffer path = {};
     gs_path_write(&op->path, &path);
-    (void)gs_problem_set(failure != NULL ? failure : &warning, GS_ECHECK, "", "%s %.*s%.*s: %s", fault,
-                         (int)type.length, (const char *)type.bytes, (int)path.length,
-                         path.length > 0 ? (const char *)path.bytes : "", advice);
+    (void)gs_problem_set(problem, GS_ECHECK, "", "%s %.*s%.*s: %s", fault, (int)type.length, (const char *)type.bytes,
+                         (int)path.length, path.length > 0 ? (const char *)path.bytes : "", advice);
     gs_buffer_close(&path);
-    return failure != NULL ? GS_ECHECK : gs_action_run_warn(run, gs_characters_of(warning.detail));
+    return GS_ECHECK;
 }
 
-static int check_op(struct gs_action_run *run, const struct gs_action_target *target, struct gs_named_op named,
-                    size_t *bytes, struct gs_problem *problem) {
-    const struct gs_op *ops = target->change->ops;
-    const struct gs_op *op = &ops[named.index];
-    uint32_t later = target->change->op_count - 1;
-    while (later > named.index && !replaces(&ops[later], &op->path)) {
-        later--;
-    }
-    const bool saves = ops[later].kind == GS_OP_SET && ops[later].path.depth == 0;
+/* A cap leaves a number between the old one and the increased one. */
+static bool is_cap(const struct gs_op *earlier, const struct gs_op *later, const struct field *field) {
+    const double gain = number_of(field->last) - number_of(field->old);
+    return is_increment(earlier) && later->kind == GS_OP_SET && later->path.depth == earlier->path.depth &&
+           gain * (field->added - gain) >= 0;
+}
+
+static int check_replacement(struct gs_action_run *run, const struct gs_action_target *target,
+                             const struct gs_watched_op *watched, const struct gs_op *later,
+                             struct gs_problem *problem) {
+    const struct gs_op *earlier = &target->change->ops[watched->index];
+    /* After a deletion, or without a read, a state that has a removed field again is a new one. */
+    const bool saves_state =
+        gs_op_sets_document(later) && (earlier->kind != GS_OP_UNSET || (earlier->path.depth > 0 && target->is_read));
+    const bool may_save_copy = later->kind == GS_OP_SET && later->path.depth < earlier->path.depth &&
+                               run->outcome->has_copied && target->is_read;
     /* One list has the meaning that it has in a PATCH, unless it saves a copy. */
-    if (later == named.index || !is_write(op) || (later < named.list_end && !saves)) {
+    const bool is_named = watched->is_named && later >= target->change->ops + watched->list_end;
+    if (!saves_state && !may_save_copy && !is_named) {
         return 0;
     }
-    struct gs_buffer stored = {0};
-    struct field field = {0};
-    const bool compares = *bytes <= COMPARED_BYTES_MAX;
-    int error = compares ? trace_field(run, target, named.index, later, &stored, &field) : 0;
-    *bytes += stored.length + ops[later].value.length + target->change->op_count;
-    const enum effect effect = error != 0 ? KEPT : compares ? judge(op, &field, bytes) : DOUBTFUL;
-    if (effect != KEPT) {
-        const bool fails = effect == LOST && saves_copy(run, op, &ops[later], &field);
-        error =
-            report(run, target, op,
-                   fails ? "a later set would discard the change with \"once\" of"
-                         : "a later set, unset or deletion replaces the change with \"once\" of",
-                   fails ? "make that change last" : "make that change last, or reduce its amount in place of a cap",
-                   fails ? problem : NULL);
+    struct gs_buffer stored = {};
+    struct field field = {};
+    int error = trace_field(run, target, earlier, later, &stored, &field);
+    const bool is_lost = error == 0 && !is_kept(earlier, &field);
+    if (is_lost && is_named && is_cap(earlier, later, &field)) {
+        struct gs_problem warning;
+        (void)describe(target, earlier, "a later set caps the change with \"once\" of", "reduce its amount instead",
+                       &warning);
+        error = gs_action_run_warn(run, gs_characters_of(warning.detail));
+    } else if (is_lost && is_named) {
+        error = describe(target, earlier, "this would discard the change with \"once\" of",
+                         "make that change last, or leave the field out of it", problem);
+    } else if (is_lost && (saves_state || is_same(field.last, field.old))) {
+        error = describe(target, earlier, "this set would discard the call's earlier change of",
+                         "make that change in the copy, or after the set; to reset a state, call ctx.delete first",
+                         problem);
     }
     gs_buffer_close(&stored);
     return error;
 }
 
-/* An action still sees an item that it has removed, so a list that names the item twice can sell it twice. */
-static int check_unsets(const struct gs_action_run *run, const struct gs_action_target *target, size_t *paths) {
-    const struct gs_op *ops = target->change->ops;
-    for (uint32_t i = 1; i < target->change->op_count && *paths < COMPARED_PATHS_MAX; i++) {
-        const struct gs_path *path = &ops[i].path;
-        bool searches = ops[i].kind == GS_OP_UNSET && is_write(&ops[i]);
-        for (const struct gs_op *op = &ops[i]; searches && op != ops; ++*paths) {
-            op--;
-            searches = !(is_within(&op->path, path) || replaces(op, path)) || !is_write(op);
-            if (!searches && op->kind == GS_OP_UNSET && op->path.depth == path->depth) {
-                return report(run, target, op, "the call repeats the unset of", "test for duplicate ids", NULL);
-            }
+/* Compares `later` with the watched operations, and drops those that it replaces. */
+static int check_op(struct gs_action_run *run, struct gs_action_target *target, const struct gs_op *later,
+                    struct gs_problem *problem) {
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < target->watched_count; i++) {
+        const struct gs_op *earlier = &target->change->ops[target->watched[i].index];
+        const bool follows = follows_removal(earlier, later);
+        if (follows && later->kind == earlier->kind && later->path.depth == earlier->path.depth) {
+            const bool is_unset = later->kind == GS_OP_UNSET;
+            return describe(target, later,
+                            is_unset ? "the call repeats the unset of" : "the call repeats a removal from",
+                            GS_DUPLICATES_ADVICE, problem);
+        }
+        const bool is_replaced = replaces(later, &earlier->path);
+        const int error = is_replaced ? check_replacement(run, target, &target->watched[i], later, problem) : 0;
+        if (error != 0 || run->steps > GS_SCRIPT_STEPS_MAX) { /* The sandbox then ends the run. */
+            return error;
+        }
+        if (!is_replaced && (!follows || later->kind == GS_OP_UNSET)) {
+            target->watched[kept++] = target->watched[i];
         }
     }
+    target->watched_count = kept;
     return 0;
 }
 
-int gs_discards_check(struct gs_action_run *run, struct gs_problem *problem) {
-    size_t bytes = 0;
-    size_t paths = 0;
-    int error = 0;
-    for (const struct gs_action_target *target = run->targets; target != NULL; target = target->next) {
-        for (uint32_t i = 0; i < target->watched_count && error == 0; i++) {
-            error = check_op(run, target, target->watched[i], &bytes, problem);
+int gs_discards_check(struct gs_action_run *run, struct gs_action_target *target, uint32_t count, bool is_named,
+                      struct gs_problem *problem) {
+    GS_ASSERT(run->outcome != nullptr);
+    const uint32_t end = target->change->op_count;
+    for (uint32_t i = end - count; i < end && run->steps <= GS_SCRIPT_STEPS_MAX; i++) {
+        const struct gs_op *op = &target->change->ops[i];
+        if (gs_op_has(op->kind, GS_OPS_WRITES_NO_VALUE) || gs_path_is_timer(&op->path)) {
+            continue;
         }
-        error = error != 0 || target->change == NULL ? error : check_unsets(run, target, &paths);
+        int error = check_op(run, target, op, problem);
+        error = error != 0 ? error
+                           : gs_arena_grow(run->arena, &target->watched, target->watched_count,
+                                           &target->watched_capacity, 4, sizeof *target->watched);
+        if (error != 0) {
+            return error;
+        }
+        target->watched[target->watched_count++] =
+            (struct gs_watched_op){i, end, is_named || op->kind == GS_OP_INCREMENT_ONCE};
     }
-    return error;
+    return 0;
 }

@@ -1,16 +1,20 @@
-/* Finds the operations with a `once` name whose effect a later `set`, `unset` or deletion of the same call replaces.
+/* Fails a call in which a later operation discards or repeats an earlier one. A function never sees its own changes,
+ * so it can save an outdated copy of a state, or remove and pay for one item twice.
  *
- * The call fails only if a saved copy of the state or of a parent map discards the effect. Any other replacement, such
- * as a cap or a reset, gets a warning. So does a repeated `unset`. */
+ * - A `set` of the whole state must contain the call's earlier changes of that aggregate.
+ * - A `set` of a map, in a run that has called table.copy, must not restore a member that the call has changed.
+ * - No `set`, `unset` or deletion may replace an operation that has a `once` name. A cap only gets a warning.
+ * - A field or an element may be removed only once. */
 #ifndef GS_NODE_CORE_ACTIONS_DISCARDS_H
 #define GS_NODE_CORE_ACTIONS_DISCARDS_H
 
 #include "node/core/actions/run.h"
 
-/* Records which of the target's last `count` operations have a name: all if `is_named`, and otherwise the grants.
- * Returns 0 or GS_ENOMEM. */
-int gs_discards_watch(struct gs_action_run *run, struct gs_action_target *target, uint32_t count, bool is_named);
-/* Checks a complete run whose changed aggregates are loaded. Returns 0, GS_ECHECK or GS_ENOMEM. */
-int gs_discards_check(struct gs_action_run *run, struct gs_problem *problem);
+#define GS_DUPLICATES_ADVICE "test for duplicate ids, because the call still sees what it has removed"
+
+/* Checks the target's last `count` operations, which the running function has just added. With `is_named`, they have a
+ * `once` name. Returns 0, GS_ECHECK or GS_ENOMEM. */
+int gs_discards_check(struct gs_action_run *run, struct gs_action_target *target, uint32_t count, bool is_named,
+                      struct gs_problem *problem);
 
 #endif

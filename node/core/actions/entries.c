@@ -114,6 +114,16 @@ static int convert_page(struct gs_action_run *run, const struct gs_buffer *json,
     return error;
 }
 
+/* A query that names no size and continues no page asks for all entries. */
+static bool wants_all(struct gs_slice query) {
+    static const char *const sizes[] = {"limit", "top", "last", "around", "members", "cursor"};
+    bool wants = true;
+    for (size_t i = 0; wants && i < sizeof sizes / sizeof *sizes; i++) {
+        wants = gs_map_get(query, sizes[i]).length == 0;
+    }
+    return wants;
+}
+
 int gs_action_read_entries(struct gs_action_run *run, const struct gs_aggregate *state, const struct gs_schema *schema,
                            struct gs_slice pointer, struct gs_slice query, struct gs_slice *ret_page,
                            struct gs_problem *problem) {
@@ -123,6 +133,7 @@ int gs_action_read_entries(struct gs_action_run *run, const struct gs_aggregate 
         return gs_problem_set(problem, GS_EINVAL, "path", "must be a JSON Pointer, like /board");
     }
     int error = read_query(query, run->arena, &wanted, problem);
+    wanted.limit = wants_all(query) ? GS_ENTRIES_MAX : wanted.limit;
     *ret_page = (struct gs_slice){0};
     error = error != 0 || state == NULL ? error : gs_action_charge_search(run, state, schema, path, &wanted, problem);
     if (error != 0 || state == NULL) {
@@ -133,10 +144,17 @@ int gs_action_read_entries(struct gs_action_run *run, const struct gs_aggregate 
     struct gs_buffer json = {.memory = &memory};
     error = gs_merges_write_entries(gs_merged_list(run->core), state, schema, &path, &wanted, &json, problem);
     if (is_too_large || json.length > PAGE_BYTES_MAX) {
-        error = gs_problem_set(problem, GS_ETOOBIG, "", "the page exceeds %d bytes", PAGE_BYTES_MAX);
+        error = gs_problem_set(problem, GS_ETOOBIG, "", "the page exceeds %d bytes: name a smaller `limit`",
+                               PAGE_BYTES_MAX);
     }
     error =
         error != 0 ? error : convert_page(run, &json, gs_item_is_true(gs_map_get(query, "timeMs")), ret_page, problem);
     gs_buffer_close(&json);
+    if (error == 0 && wants_all(query) && gs_map_text(*ret_page, "cursor").length > 0) {
+        return gs_problem_set(problem, GS_ETOOBIG, "",
+                              "there are more than %d entries: name a `limit`, and pass the page's `cursor` to get the "
+                              "others",
+                              GS_ENTRIES_MAX);
+    }
     return error;
 }

@@ -3,7 +3,6 @@
 #include "node/core/actions/data.h"
 #include "node/core/actions/discards.h"
 #include "node/core/actions/entries.h"
-#include "node/core/actions/losses.h"
 #include "node/core/actions/names.h"
 #include "node/core/actions/seeding.h"
 #include "node/core/actions/shape.h"
@@ -16,6 +15,7 @@
 #include "node/core/write/prepare.h"
 #include "node/model/commands/repeat.h"
 
+#include <globalstate/fields.h>
 #include <globalstate/map_keys.h>
 
 #include <string.h>
@@ -91,6 +91,23 @@ static int read_entries(void *context, const struct gs_script_target *name, stru
     return blame_function("ctx.entries", error, problem);
 }
 
+static int has_field(void *context, const struct gs_script_target *name, struct gs_slice field, bool *ret_has,
+                     struct gs_problem *problem) {
+    struct gs_action_run *run = context;
+    struct gs_action_target *target = NULL;
+    int error = gs_action_run_find(run, name, &target, problem);
+    error = error != 0 ? error : gs_action_run_load(run, target);
+    if (error != 0) {
+        return error;
+    }
+    const struct gs_rules *rules = gs_rules_find(run->core, name->type);
+    *ret_has = target->state != NULL && gs_aggregate_field(target->state, &(struct gs_path){1, &field}, NULL) != 0;
+    for (uint32_t i = 0; rules != NULL && i < rules->schema.count; i++) {
+        *ret_has = *ret_has || gs_slice_compare(rules->schema.fields[i].declared, field) == 0;
+    }
+    return 0;
+}
+
 static int find_name(void *context, const struct gs_script_target *name, struct gs_slice once, bool *ret_is_used,
                      struct gs_problem *problem) {
     struct gs_action_target *target = NULL;
@@ -100,19 +117,6 @@ static int find_name(void *context, const struct gs_script_target *name, struct 
     }
     const int error = gs_action_run_find(context, name, &target, problem);
     return error != 0 ? error : gs_action_name_find(context, target, once, ret_is_used);
-}
-
-/* A copy of the state lacks the changes that the call has made since it read the state. Saving the copy undoes them,
- * which is rarely intended. */
-static int note_overwrite(const struct gs_action_run *run, struct gs_action_target *target, const struct gs_op *ops,
-                          uint32_t count) {
-    static const char text[] = "a set of the whole state replaces the earlier changes of this call to that aggregate";
-    bool overwrites = false;
-    for (const struct gs_op *op = ops; op < ops + count; op++) {
-        overwrites = overwrites || (target->has_writes && gs_op_sets_document(op));
-        target->has_writes = target->has_writes || (op->kind != GS_OP_REQUIRE && op->kind != GS_OP_EXPIRE);
-    }
-    return overwrites ? gs_action_run_warn(run, gs_slice_make(text, sizeof text - 1)) : 0;
 }
 
 /* `once` is NULL for a change without a name. */
@@ -139,8 +143,7 @@ static int add_change(struct gs_action_run *run, const struct gs_script_target *
         }
     }
     error = error != 0 ? error : gs_action_run_add_ops(run, target, ops, count, problem);
-    error = error != 0 ? error : note_overwrite(run, target, ops, count);
-    error = error != 0 ? error : gs_discards_watch(run, target, count, once != NULL);
+    error = error != 0 ? error : gs_discards_check(run, target, count, once != NULL, problem);
     error = error != 0 || once == NULL ? error : gs_action_name_add(run, target, named, count);
     return error != 0 ? error : gs_action_names_check(run, problem);
 }
@@ -228,14 +231,21 @@ static int create_state(void *context, struct gs_slice type, struct gs_slice sta
 static int delete_state(void *context, const struct gs_script_target *name, struct gs_problem *problem) {
     struct gs_action_run *run = context;
     struct gs_action_target *target = NULL;
-    const int error = gs_action_run_find(run, name, &target, problem);
-    if (error != 0 || target->is_deleted) {
+    int error = gs_action_run_find(run, name, &target, problem);
+    if (error != 0) {
         return error;
     }
+    if (target->is_deleted) {
+        return gs_problem_set(
+            problem, GS_ECHECK, "", "the call repeats the deletion of %.*s/%.*s: " GS_DUPLICATES_ADVICE,
+            (int)name->type.length, (const char *)name->type.bytes, (int)name->id.length, (const char *)name->id.bytes);
+    }
     target->is_changed = target->is_deleted = true;
-    /* Earlier operations stay, because they may be guards. */
-    return target->change == NULL ? gs_action_run_add_change(run, target, GS_WRITE_DELETE, problem)
-                                  : gs_action_run_add_ops(run, target, &gs_action_delete_op, 1, problem);
+    if (target->change == NULL) {
+        return gs_action_run_add_change(run, target, GS_WRITE_DELETE, problem);
+    }
+    error = gs_action_run_add_ops(run, target, &gs_action_delete_op, 1, problem); /* Earlier ones may be guards. */
+    return error != 0 ? error : gs_discards_check(run, target, 1, false, problem);
 }
 
 struct gs_script_host gs_action_host(struct gs_action_run *run) {
@@ -251,7 +261,6 @@ struct gs_script_host gs_action_host(struct gs_action_run *run) {
                                    .cancel = gs_timers_cancel,
                                    .data = gs_action_data,
                                    .describe_keys = describe_keys,
-                                   .has_field = gs_action_has_field,
-                                   .set_loses_data = gs_action_set_loses_data,
+                                   .has_field = has_field,
                                    .steps = &run->steps};
 }

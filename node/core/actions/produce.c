@@ -2,7 +2,6 @@
 
 #include "node/base/local_memory.h"
 #include "node/core/actions/cost.h"
-#include "node/core/actions/discards.h"
 #include "node/core/actions/migration.h"
 #include "node/core/actions/names.h"
 #include "node/core/origins/merged.h"
@@ -104,7 +103,6 @@ static const char *locate_ops(uint32_t index, struct gs_arena *arena) {
 
 int gs_action_produce_write(struct gs_action_run *run, struct gs_slice args, struct gs_write_result *result) {
     int error = load_changed(run);
-    error = error != 0 ? error : gs_discards_check(run, &result->problem);
     error = error != 0 ? error : gs_action_names_finish(run, &result->problem);
     error = error != 0 ? error : gs_migration_record(run, &result->problem);
     if (run->change_count == 0) {

@@ -24,13 +24,12 @@ struct gs_action_target {
     uint32_t op_capacity;
     struct gs_action_name *names; /* the `once` names that the function has used for it (names.h) */
     uint32_t name_count, name_capacity;
-    uint32_t named_op_count;     /* the operations that belong to those names */
-    struct gs_named_op *watched; /* those operations, and the grants (discards.h) */
+    uint32_t named_op_count;       /* the operations that belong to those names */
+    struct gs_watched_op *watched; /* the writes that no later operation has replaced (discards.h) */
     uint32_t watched_count, watched_capacity;
     bool is_loaded;  /* `state` is valid */
     bool is_read;    /* the function has read it */
     bool is_changed; /* the function has changed, created or deleted it, and so may not read it */
-    bool has_writes; /* ctx.change has changed its fields */
     bool is_deleted; /* the function's last change was a deletion */
 };
 
@@ -44,11 +43,11 @@ struct gs_action_run {
     const struct gs_action_target *missing;  /* the reason for GS_ACTION_NEEDS_LOAD */
     const struct gs_action_target *homeless; /* the first aggregate without a home that has a `once` name */
     uint32_t change_count, op_count, created_count;
-    uint32_t next_lost_change; /* in a repetition, where the search for the next created ID begins */
-    uint64_t steps;            /* the cost of the host's work that the sandbox has not charged yet */
-    bool has_started;          /* the action exists and its arguments are valid */
-    bool has_copied;           /* the function has called table.copy */
-    uint32_t function_steps;   /* the cost of the function, once it has succeeded */
+    uint32_t next_lost_change;               /* in a repetition, where the search for the next created ID begins */
+    uint64_t steps;                          /* the cost of the host's work that the sandbox has not charged yet */
+    bool has_started;                        /* the action exists and its arguments are valid */
+    const struct gs_script_outcome *outcome; /* valid while the function runs */
+    uint32_t function_steps;                 /* the cost of the function, once it has succeeded */
 };
 
 /* Extends a call that the core starts. Both hooks are called for every run, and either may be NULL. */

@@ -53,6 +53,7 @@ static int look_up(struct view *view, struct gs_path path, bool reads_lists, str
         ret_found->kind = GS_SCRIPT_MAP;
     } else if (!reads_lists && gs_type_has(type, GS_TRAIT_COLLECTION)) {
         ret_found->kind = GS_SCRIPT_LIST;
+        ret_found->is_set = type == GS_TYPE_SET || type == GS_TYPE_SET_RW || type == GS_TYPE_LEADERBOARD;
     } else if (type != 0) {
         struct gs_buffer value = {.memory = &view->bounded};
         ret_found->kind = GS_SCRIPT_VALUE;

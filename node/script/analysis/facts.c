@@ -153,9 +153,6 @@ static int answer(const struct gs_facts *facts, const struct question *question)
     if (question->topic == GS_FACT_IS_DEFINED) {
         return has_definition(facts, question->table, question->name);
     }
-    if (question->topic == GS_FACT_ONE_KEY_FORM) {
-        return facts->lint->has_one_key_form;
-    }
     if (question->topic == GS_FACT_DECLARED_KEYS) {
         return (int)facts->lint->keys;
     }

@@ -54,7 +54,6 @@ enum gs_fact {
     GS_FACT_CONTEXT,       /* the same for `ctx` */
     GS_FACT_IS_DEFINED,    /* for gs_facts_is_defined */
     GS_FACT_IS_MISSPELLED, /* whether `name` resembles a member of the library `table` */
-    GS_FACT_ONE_KEY_FORM,  /* whether the action declares `oneKeyForm` */
     GS_FACT_DECLARED_KEYS  /* the action's gs_lint_keys */
 };
 int gs_facts_ask(struct gs_facts *facts, enum gs_fact topic, struct gs_slice table, struct gs_slice name);

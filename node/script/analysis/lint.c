@@ -3,6 +3,7 @@
  * second pass reports (facts.h). */
 #include "node/script/analysis/lint.h"
 
+#include "node/script/analysis/lint_conversions.h"
 #include "node/script/analysis/lint_keys.h"
 #include "node/script/analysis/path_lint.h"
 #include "node/script/context.h"
@@ -685,6 +686,7 @@ static bool read_compound(struct parser *parser) {
 
 static void read_statement(struct parser *parser) {
     bool is_method = false;
+    gs_lint_conversions_check(parser->facts);
     if (skip(parser, "goto")) {
         (void)take(parser);
     } else if (skip(parser, "::")) {
@@ -765,9 +767,9 @@ static int analyze(lua_State *lua) {
 
 int gs_script_lint(struct gs_scripts *scripts, struct gs_lint *lint, struct gs_arena *arena) {
     struct gs_script *script = NULL;
-    int error = lint->is_action ? gs_script_compile_action(scripts, lint->source, lint->libraries,
-                                                           lint->has_one_key_form, &script, NULL, NULL)
-                                : gs_script_compile(scripts, lint->source, &script, NULL);
+    int error = lint->is_action
+                    ? gs_script_compile_action(scripts, lint->source, lint->libraries, true, &script, NULL, NULL)
+                    : gs_script_compile(scripts, lint->source, &script, NULL);
     if (error != 0) {
         return error == GS_ENOMEM ? error : 0;
     }

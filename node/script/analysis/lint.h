@@ -44,7 +44,7 @@ struct gs_lint_cache {
 struct gs_lint {
     struct gs_slice source, libraries; /* as for gs_script_compile_action */
     struct gs_lint_cache *cache;       /* required if there are libraries */
-    bool is_action, has_one_key_form;
+    bool is_action;
     enum gs_lint_keys keys;
     struct gs_lint_argument arguments;                             /* the parameter `args` */
     bool (*has_action)(const void *context, struct gs_slice name); /* for the timers that the code sets */

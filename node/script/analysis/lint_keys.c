@@ -59,19 +59,14 @@ void gs_lint_keys_note(struct gs_facts *facts, struct gs_shape table, struct gs_
     literal->id_line = line;
 }
 
-static bool has_one_form(struct gs_facts *facts) {
-    return gs_facts_ask(facts, GS_FACT_ONE_KEY_FORM, NAME(""), NAME("")) != 0;
-}
-
 /* A set has no useful order, so an argument is hardly a position in it. */
 void gs_lint_keys_check_index(struct gs_facts *facts, struct gs_shape table, struct gs_shape key, int line) {
     const enum gs_lint_type type = table.kind == GS_SHAPE_STATE ? type_of(facts, table) : GS_LINT_UNKNOWN;
     if ((type == GS_LINT_SET && key.kind == GS_SHAPE_INPUT) ||
         ((type == GS_LINT_SET || type == GS_LINT_LIST) && type_of(facts, key) == GS_LINT_STRING)) {
-        gs_facts_report(facts, line,
-                        "a string finds %s in a set, list, log or leaderboard; search it with ipairs, or use "
-                        "tonumber for a position",
-                        has_one_form(facts) ? "at most a position" : "nothing");
+        gs_facts_say(facts, type == GS_LINT_SET && facts->lint->is_action, line,
+                     "a string finds at most a position in a set, list, log or leaderboard; search it with ipairs, or "
+                     "use tonumber for a position");
     }
 }
 
@@ -111,9 +106,9 @@ static bool has_only_ids(struct gs_shape value) {
 
 static void report_ids(struct gs_facts *facts, struct gs_shape_literal *literal, int line) {
     gs_facts_report(facts, line,
-                    "the table that line %d fills becomes a list if its keys are 1 to n, and %s with other numbers; "
+                    "the table that line %d fills becomes a list if its keys are 1 to n, and a map with other numbers; "
                     "create it with json.map() or json.list()",
-                    literal->id_line, has_one_form(facts) ? "a map" : "fails");
+                    literal->id_line);
     literal->has_other_keys = true; /* one finding is enough */
 }
 

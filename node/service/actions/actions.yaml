@@ -168,8 +168,8 @@ ActionDefinition:
     oneKeyForm:
       type: boolean
       description: >-
-        If `true`, 7 and `"7"` are one key in every table of the action and its libraries. Declare it for all new actions.
-        All regions must run release 0.8 or later.
+        Optional, and can only be `true`: 7 and `"7"` are one key in every action. The node adds it to each new definition.
+        A stored action without it fails when it assigns through a key's other form.
     redraw:
       type: boolean
       description: >-

@@ -112,14 +112,39 @@ static int replace(struct gs_request *request, struct gs_response *response, str
     return changes && !is_dry_run ? await_store(request, definitions->sent, fault) : 0;
 }
 
+static int complete(struct gs_request *request, struct gs_slice *document, struct gs_fault *fault) {
+    struct gs_buffer map = {};
+    gs_buffer_append(&map, document->bytes, document->length);
+    const int error =
+        gs_value_kind(*document) == GS_KIND_MAP ? gs_action_definition_complete(&map, &fault->problem) : 0;
+    *document = gs_slice_make(gs_arena_copy(&request->arena, map.bytes, map.length), map.length);
+    gs_buffer_close(&map);
+    return error;
+}
+
+/* Repeating a stored definition that lacks `oneKeyForm` adds that member. If the code has errors, it stays as it is. */
+static int replace_or_keep(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct definitions *definitions = request->state;
+    struct gs_slice completed = definitions->stored;
+    if (fault->problem.code == GS_EINVAL && complete(request, &completed, &(struct gs_fault){}) == 0 &&
+        completed.length > 0 && gs_value_same(completed, definitions->sent)) {
+        definitions->sent = definitions->stored;
+        *fault = (struct gs_fault){};
+    }
+    return fault->problem.code != 0 ? fault->problem.code : replace(request, response, fault);
+}
+
 /* A stored definition is not analyzed again, so a server can repeat its actions at each start. `schema apply` asks for
  * a lenient dry run, because it analyzes the action itself, with the schemas of the same deployment. */
 static int analyze_if_new(struct gs_request *request, struct gs_response *, struct gs_fault *) {
     const struct definitions *definitions = request->state;
     const bool is_lenient =
         gs_query_is(request, "dryRun", "true") && gs_slice_is(gs_request_preference(request, "handling"), "lenient");
-    return is_lenient || is_stored(definitions) ? gs_step_then(request, replace)
-                                                : gs_await_action_analysis(request, definitions->sent, replace);
+    if (is_lenient || is_stored(definitions)) {
+        return gs_step_then(request, replace);
+    }
+    gs_step_catch(request, replace_or_keep);
+    return gs_await_action_analysis(request, definitions->sent, NULL);
 }
 
 int gs_handle_put_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -127,6 +152,7 @@ int gs_handle_put_action(struct gs_request *request, struct gs_response *respons
     struct gs_action_definition definition = {0};
     (void)response;
     int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &document, fault);
+    error = error != 0 ? error : complete(request, &document, fault);
     error = error != 0 ? error : gs_action_definition_read(document, &request->arena, &definition, &fault->problem);
     if (error == 0 && request->service->scripts != NULL) {
         error =

@@ -37,7 +37,10 @@ end
 local KEYS = {1, 2, 3, 4, 5.0, 7, 10, 12, 0, -3, 1000, math.maxinteger, "a", "b", "07", "7.0", "absent"}
 local function any_key(n) return KEYS[n % #KEYS + 1] end
 
-function laws.index(t, n) return laws.show(t[any_key(n)]) end
+-- Tables that begin with "L" are lists. They have no names, and get no gaps.
+local function is_list(t) return t[1] == "L" end
+
+function laws.index(t, n) return not (is_list(t) and type(any_key(n)) == "string") and laws.show(t[any_key(n)]) end
 function laws.index_oddly(t) return laws.show({t[1.5], t[true], t[nil], t[t], t[0 / 0], t[1e300]}) end
 function laws.show_all(t) return laws.show(t) end
 function laws.show_copy(t) return laws.show(table.copy({t})) end
@@ -55,7 +58,11 @@ function laws.step_with_next(t)
   return table.concat(members)
 end
 
+-- On any other table, ipairs could skip members, and the call would fail.
+local function is_sequence(t) return border(t) == #keys_of(t) end
+
 function laws.step_with_ipairs(t)
+  if not is_sequence(t) then return end
   local members = {}
   for i, member in ipairs(t) do members[i] = member end
   return laws.show(members)
@@ -66,8 +73,8 @@ function laws.unpack(t) return border(t) and laws.show({table.unpack(t)}) end
 function laws.move_out(t, n) return laws.show(table.move(t, 1, n % 5, 2, {})) end
 
 function laws.concatenate(t)
-  for _, member in ipairs(t) do
-    if type(member) == "table" or type(member) == "boolean" then return end
+  for i = 1, border(t) or 0 do
+    if type(t[i]) == "table" or type(t[i]) == "boolean" then return end
   end
   return border(t) and table.concat(t, "+")
 end
@@ -83,9 +90,7 @@ function laws.keep_identity(t)
   return found
 end
 
--- The remaining operations write, so they run on copies. Tables that begin with "L" are lists, and get no gaps.
-local function is_list(t) return t[1] == "L" end
-local function is_sequence(t) return border(t) == #keys_of(t) end
+-- The remaining operations write, so they run on copies.
 
 function laws.write_member(t, n, m, is_plain)
   local map = is_plain and {a = m} or json.map({a = m})

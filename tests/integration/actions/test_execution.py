@@ -128,6 +128,8 @@ class OneNode(Case):
                    {"from": 0}, {"top": 1, "last": 1}, {"since": "0", "order": "asc"}, {"order": "up"}, {"top": "x"}]
         for field, query in itertools.product(("/board", "/chat", "/map", "/map/1", "/none", "x"), queries):
             text = {name: ",".join(value) if isinstance(value, list) else value for name, value in query.items()}
+            if not query.keys() & {"limit", "top", "last", "around", "members", "cursor"}:
+                text["limit"] = 1000  # An action then gets all entries.
             wanted = self.node.call("GET", "/state/ladder/l/entries?" + urllib.parse.urlencode({"path": field, **text}))
             got = self.node.call("POST", path, {"path": field, "query": query}).json
             page = wanted.json if wanted.status == 200 else "rule_failed"
@@ -185,7 +187,7 @@ class OneNode(Case):
         self.result("ctx.change('big', 'b', {set('/map/k1', ctx.read('big', 'b').map.k7), set('/n', 2)})")
         self.assert_fails("ctx.delete('big', 'b')", "too_large")
         self.assert_fails("ctx.change('big', 'b', {{op = 'unset', path = '/map'}})", "too_large")
-        self.assert_fails("for i = 1, 50 do ctx.entries('big', 'b', '/map', {from = 9000}) end", "rule_failed", "steps")
+        self.assert_fails("for i = 1, 50 do ctx.entries('big', 'b', '/map', {from = 9000, limit = 100}) end", "rule_failed", "steps")
         self.node.write("big/c", op("insert", "/list", index=0, values=list(range(1000))),
                         assign("/array", list(range(5000))), assign("/blob", "x" * 500000))
         self.result("ctx.change('big', 'c', {set('/blob', ''), {op = 'insert', path = '/list', index = 0, value = 1}})")

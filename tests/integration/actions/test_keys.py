@@ -118,16 +118,25 @@ class Keys(Case):
 
     def test_a_map_is_not_silently_used_as_a_list(self) -> None:
         count = "local n = 0 for _ in ipairs(t) do n = n + 1 end return n"
-        for code, keys, result, warns in (
-                ("return #t + 1", "13", 3, True), ("if #t < 9 then return #t + 1 end", "13", 3, True),
-                ("return #t + 1", "12", 3, False), ("return #t >= 2", "13", True, False),
-                (count, "ab", 0, True), (count, "13", 1, True), (count, "12", 2, False), (count, "", 0, False)):
+        put = "ctx.change('loose', 'other', {set({'bag', id}, 5)}) return id"
+        for code, keys, result in (
+                ("local id = #t + 1\n" + put, "13", "line 1: # counts"), ("local id = #t + 1 " + put, "12", 3),
+                ("local n = #t\nlocal id = n + 1 " + put, "13", "line 1: # counts"),
+                ("local id = 1 + #(t or {}) " + put, "13", "# counts"),
+                ("local c = table.copy(t) c[#c + 1] = 5 return 1", "13", "# counts"),
+                ("local id = #t + 1 while t[id] do id = id + 1 end " + put, "13", 4),
+                ("local id = 3 assert(#t + 1 <= 9) " + put, "13", 3), ("local n, id = #t, 3 " + put, "13", 3),
+                ("return #t + 1", "13", 3), ("return #t >= 2", "13", True),
+                (count, "ab", "use pairs"), (count, "13", "use pairs"), (count, "12", 2), (count, "", 0)):
             state = {"n": 1, "bag": dict.fromkeys(keys, 1)}
             bag = f"ctx.read('loose', '{self.create('loose', state)}').bag"
             for source, declared in itertools.product((bag, f"table.copy({bag})", "args.bag"), DECLARATIONS[1:]):
-                path = define(self.node, f"local t = {source} {code}", keys=declared)
-                answer = succeed(self.node.call("POST", path, state)).json
-                self.assertEqual((answer["result"], "warning" in answer), (result, warns), (code, keys, source))
+                with self.subTest(code=code, keys=keys, source=source, declared=declared):
+                    answer = self.node.call("POST", define(self.node, f"local t = {source} {code}", keys=declared), state)
+                    if isinstance(result, str):
+                        self.assert_problem(answer, "rule_failed", result)
+                    else:
+                        self.assertEqual((succeed(answer).json["result"], answer.json.get("warning")), (result, None))
         id = self.create("loose", {"bag": {"2": "x" * 140000}})
         self.assertEqual(self.result(f"return #ctx.read('loose', '{id}').bag"), 1)
 
@@ -167,17 +176,17 @@ class Keys(Case):
 
     def test_an_empty_map_does_not_silently_become_a_list(self):
         as_map, as_list = {"1": "a"}, ["a"]
-        for code, plain, integer in (  # the stored value and whether it gets a warning, by the action's "keys"
-                ('t[one] = "a"', (as_list, True), (as_map, False)),
-                ('t[two] = "b" t[one] = "a"', (["a", "b"], True), ({"1": "a", "2": "b"}, False)),
-                ('assert(#t < 9) t[one] = "a"', (as_list, True), (as_map, False)),
-                ('for i = 1, 1 do t[i] = "a" end', (as_list, True), (as_list, True)),
-                ('t[1] = "a"', (as_list, True), (as_list, True)),
-                ('t[#t + 1] = "a"', (as_list, False), (as_list, False)),
-                ('table.insert(t, "a")', (as_list, False), (as_list, False)),
-                ('t[one] = "a" json.map(t)', (as_map, False), (as_map, False)),
-                ('t[one] = "a" json.list(t)', (as_list, False), (as_list, False))):
-            for keys, expected in (("string", plain), ("integer", integer)):
+        for code, expected in (  # the stored value, and whether it gets a warning
+                ('t[one] = "a"', (as_list, True)),
+                ('t[two] = "b" t[one] = "a"', (["a", "b"], True)),
+                ('assert(#t < 9) t[one] = "a"', (as_list, True)),
+                ('for i = 1, 1 do t[i] = "a" end', (as_list, True)),
+                ('t[1] = "a"', (as_list, True)),
+                ('t[#t + 1] = "a"', (as_list, False)),
+                ('table.insert(t, "a")', (as_list, False)),
+                ('t[one] = "a" json.map(t)', (as_map, False)),
+                ('t[one] = "a" json.list(t)', (as_list, False))):
+            for keys in DECLARATIONS[1:]:
                 with self.subTest(code=code, keys=keys):
                     id = self.create("farm", {"plots": {}})
                     path = define(self.node, f"""local farm = table.copy(ctx.read("farm", "{id}")) local t = farm.plots
@@ -249,14 +258,16 @@ class Keys(Case):
                 self.assertEqual((answer["result"], [line.startswith(warning) for line in lines]),
                                  (result, [True] if warning else []))
 
-    def test_a_page_that_the_default_limit_cuts_gets_a_warning(self):
-        id = self.create("room", {"names": {f"n{i}": 1 for i in range(101)}, "few": {"a": 1}})
-        self.node.write(f"room/{id}", op("append", "/chat", values=list(range(101))))
-        for path, query, expected in (("names", "", (100, True)), ("chat", "timeMs = true", (100, True)),
-                                      ("chat", "limit = 100", (100, False)), ("chat", "last = 5", (5, False)),
-                                      ("few", "", (1, False))):
-            answer = self.run_body(f'return #ctx.entries("room", "{id}", "/{path}", {{{query}}}).entries').json
-            self.assertEqual((answer["result"], "warning" in answer), expected)
+    def test_a_query_without_a_size_gets_all_entries(self):
+        id = self.create("room", {"names": {f"n{i}": 1 for i in range(1000)}, "few": {"a": 1}})
+        self.node.write(f"room/{id}", op("append", "/chat", values=list(range(150))))
+        body = f'return #ctx.entries("room", "{id}", "/%s", {{%s}}).entries'
+        for path, query, expected in (("names", "", 1000), ("chat", "timeMs = true", 150), ("chat", "limit = 100", 100),
+                                      ("chat", "last = 5", 5), ("few", "", 1)):
+            answer = self.run_body(body % (path, query)).json
+            self.assertEqual((answer["result"], answer.get("warning")), (expected, None))
+        self.node.write(f"room/{id}", assign("/names/last", 1))
+        self.assert_problem(self.run_body(body % ("names", "")), "rule_failed", "line 1: ctx.entries: there are more")
 
     def test_the_schema_of_a_value_costs_no_steps(self):
         def steps(path, element):
@@ -274,14 +285,16 @@ class Keys(Case):
 
     def test_a_name_does_not_silently_miss_in_a_list(self):
         id = self.create("room", {"cards": [{"id": "ada"}], "scores": {"ada": 5}})
-        self.node.write(f"room/{id}", op("score", "/board", member="ada", to=5), op("add", "/tags", value="vip"))
+        self.node.write(f"room/{id}", op("score", "/board", member="ada", to=5), op("add", "/tags", value="vip"),
+                        op("add", "/tags", value="1001"))
+        body = f'local room = ctx.read("room", "{id}") return %s["%s"]'
         for value, key in (("room.board", "ada"), ("table.copy(room.board)", "ada"), ("room.cards", "ada"),
-                           ("room.cards", "1"), ("room.tags", "vip"), ("room.scores", "bob")):
-            with self.subTest(value=value, key=key):
-                answer = self.run_body(f'local room = ctx.read("room", "{id}") return {value}["{key}"]').json
-                warning = f'the string "{key}" finds nothing in a list'
-                self.assertEqual((answer["result"], warning in answer.get("warning", "")),
-                                 (None, value != "room.scores"))
+                           ("room.tags", "vip"), ("room.tags", "1002"), ("room.board", "1"),
+                           ("table.copy(room).tags", "1001")):
+            self.assert_problem(self.run_body(body % (value, key)), "rule_failed", f'the string "{key}" finds nothing')
+        for value, key, found in (("room.scores", "bob", None), ("room.cards", "1", {"id": "ada"}),
+                                  ("room.cards", "2", None), ("table.copy(room.cards)", "2", None)):
+            self.assertEqual(self.result(body % (value, key)), found)
 
     def test_equal_twins_get_a_warning(self):
         state = {"row": [{"hp": 3}, {"hp": 3}, {"hp": 4}], "pets": {"a": {"hp": 3}, "b": {"hp": 3}}, "x": [1], "y": [1]}
@@ -313,20 +326,11 @@ class Keys(Case):
                          [[1, 2, 10], [1, 2, 3, 10], ["5"], "5", [-1, 9, 10], [-1, 9, 10], {"key": 1, "value": 2},
                           {**BAG, "3": 1}])
 
-    def test_tables_that_use_both_forms_on_purpose(self):
-        self.assertEqual(self.result("""local set = {"bob", bob = true}
-            for _, name in ipairs({"1", "eve"}) do if not set[name] then set[name] = true set[#set + 1] = name end end
-            return #set"""), 3)
-        self.result("""local t = {} t[7] = 1 t[9] = 2
-            for _, k in ipairs({7, 9}) do t[tostring(k)] = t[k] t[k] = nil end
-            ctx.change("converted", "a", {{op = "set", path = "/bag", value = t}})""")
-        self.assertEqual(self.node.state("converted/a"), {"bag": {"7": 1, "9": 2}})
-
     def test_a_new_map_takes_any_first_number(self):
         for type, item in itertools.product(SCHEMAS, (1, 7)):
             id = self.result(f"return ctx.create('{type}', {{bag = {{[{item}] = 1}}}})")
             self.assertEqual(self.node.state(f"{type}/{id}"), {"bag": {str(item): 1}})
-        self.assert_problem(self.run_body("ctx.create('plain', {deck = {1, nil, 3}})"), "rule_failed", "is missing")
+        self.assertIn("becomes a map", self.run_body("ctx.create('plain', {deck = {1, nil, 3}})").json["warning"])
 
     def test_only_new_keys_must_be_integers(self):
         id = self.create("late", {"bag": {"axe": 1}})

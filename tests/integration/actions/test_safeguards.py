@@ -65,9 +65,30 @@ class OneNode(Case):
         split = "".join(f"ctx.change('hero', 'c', {{add('/gems', {by})}}, {{once = 'r'}}) " for by in (1, 2))
         self.assert_problem(self.run_body(split), "rule_failed", "one ctx.change")
         save = "ctx.change('saved', 's', {set('', {n = 1})}) "
-        overwritten = self.run_body("ctx.change('saved', 's', {add('/gold', -5)}) " + save)
-        self.assertIn("earlier changes", overwritten.json["warning"])
+        overwritten = self.run_body("ctx.change('saved', 's', {add('/gold', -5)})\n" + save)
+        self.assert_problem(overwritten, "rule_failed", "line 2: this set would discard the call's earlier change of")
         self.assertNotIn("warning", succeed(self.run_body(save + "ctx.change('saved', 's', {add('/gold', 5)})")).json)
+
+    def test_a_saved_copy_must_have_the_earlier_changes(self):
+        put_schema(self.node, "copier", {"fields": {"/gold": {"type": "counter"}}})
+        before = {"gold": 100, "bag": {"axe": 1, "bow": 2}, "run": {"floor": 3}}
+        head = """local hero = ctx.read('copier', 'c') local a, b = table.copy(hero), table.copy(hero)
+            local function change(op) ctx.change('copier', 'c', {op}) end """
+        for code, after in (
+                ("change(add('/gold', -50)) a.n = 1 change(set('', a))", None),
+                ("change(add('/gold', -50)) a.gold = a.gold + 10 change(set('', a))", None),
+                ("change({op = 'unset', path = '/bag/axe'}) change(set('/bag', a.bag))", None),
+                ("change(set('/bag/bow', 1)) a.bag.gem = 1 change(set('/bag', a.bag))", None),
+                ("a.gold = 50 change(set('', a)) b.n = 1 change(set('', b))", None),
+                ("a.bag.axe = nil change(set('', a)) b.n = 1 change(set('', b))", None),
+                ("change(add('/gold', -50)) a.gold = 50 change(set('', a))", {"gold": 50}),
+                ("a.gold = 50 change(set('', a)) a.gold, a.n = 60, 1 change(set('', a))", {"gold": 60, "n": 1}),
+                ("change(set('/run/floor', 4)) change(set('/run', {floor = 0}))", {"run": {"floor": 0}}),
+                ("change(add('/gold', 5)) ctx.delete('copier', 'c') change(set('', a))", {})):
+            succeed(self.node.call("PUT", "/state/copier/c", before))
+            answer = self.run_body(head + code)
+            self.assertEqual("would discard" in answer.json.get("detail", ""), after is None, (code, answer))
+            self.assertEqual(self.node.state("copier/c"), {**before, **(after or {})}, code)
 
     def pay_and(self, id, later, pay="{add('/gems', 500)}, {once = 'r'}"):
         self.node.write("hero/" + id, increment("/gems", 100))
@@ -78,7 +99,10 @@ class OneNode(Case):
         grant = "{op = 'increment', path = '/gems', by = 500, once = 'r'}"
         steps = ("change(set('', copy))", "copy.level = 7 change(set('', copy))",
                  "change(add('/gems', 7)) copy.gems = 107 change(set('', copy))",
-                 "change(set('', copy)) ctx.create('receipt', {n = 1})")
+                 "change(set('', copy)) ctx.create('receipt', {n = 1})", "change(set('/gems', copy.gems - 30))",
+                 "change(set('/gems', 0), add('/coins', 1))", "change(set('/gems', copy.gems + 900))",
+                 "copy.gems = copy.gems + 500 - 530 change(set('', copy))", "change({op = 'unset', path = '/gems'})",
+                 "ctx.delete('hero', 'ID')")
         pays = ("{add('/gems', 500)}, {once = 'r'}", f"{{{grant}}}")
         for number, (pay, later) in enumerate([*itertools.product(pays, steps), (f"{{{grant}, set('', copy)}}", "")]):
             id = f"lost{number}"
@@ -94,37 +118,44 @@ class OneNode(Case):
                 ctx.change('pet', 'p', {{{change}}}, {{once = 'r'}}) ctx.change('pet', 'p', {{set('', copy)}})"""),
                                 "rule_failed", "would discard")
 
-    def test_a_later_step_may_keep_or_convert_a_named_change(self):
+    def test_a_later_step_may_keep_or_cap_a_named_change(self):
         for number, (later, gems, warns) in enumerate((
                 ("copy.gems = 600 change(set('', copy))", 600, False), ("change(add('/gems', -600))", 0, False),
-                ("change(set('/gems', 550))", 550, True), ("change(set('/gems', 0), add('/coins', 1))", 0, True),
-                ("ctx.delete('hero', 'kept4') ctx.create('prize', {n = 1})", None, True),
-                ("copy.gems = copy.gems + 500 - 530 change(set('', copy))", 70, True),
-                ("copy.gems = copy.gems + 500 - 600 change(set('', copy))", 0, True),
-                ("change(set('/gems', 0))", 0, True), ("change(set('/gems', copy.gems), add('/coins', 1))", 100, True),
-                ("change({op = 'unset', path = '/gems'})", None, True), ("ctx.delete('hero', 'ID')", None, True),
-                ("ctx.delete('hero', 'ID') change(add('/coins', 1))", None, True))):
+                ("change(set('/gems', 550))", 550, True), ("change(set('/gems', 600))", 600, False),
+                ("change(set('/gems', copy.gems), add('/coins', 1))", 100, True))):
             response = succeed(self.pay_and(f"kept{number}", later.replace("ID", f"kept{number}"))).json
             self.assertEqual('"once"' in response.get("warning", ""), warns, later)
             self.assertEqual(self.node.call("GET", f"/state/hero/kept{number}").json.get("state", {}).get("gems"), gems)
             self.assertEqual(self.claim(f"kept{number}", "r")["result"], [])
 
-    def test_a_parent_map_may_be_cleared_but_not_restored(self) -> None:
+    def test_a_parent_map_must_keep_a_named_change(self) -> None:
         put_schema(self.node, "card", {"writes": "home", "fields": {"/stamps": {"type": "map"}}})
         wait_for("homes", lambda: self.node.call("GET", "/state/card/x/home").json.get("agreed"))
         self.node.write("card/c", assign("", {"n": 1, "stamps": {"a": 1}}))
         body = """local t = ctx.read('card', 'c').stamps ctx.change('card', 'c', {set('/stamps/b', 1)}, {once = 'b'})
             %s ctx.change('card', 'c', {set('/stamps', t)})"""
-        for code in ("", "t = {a = t.a}", "t = table.copy(t) t.a = nil"):
+        for code in ("", "t = {a = t.a}", "t = table.copy(t) t.a = nil", "t = {}"):
             self.assert_problem(self.run_body(body % code), "rule_failed", "would discard")
-        self.assertIn('"once"', succeed(self.run_body(body % "t = {}")).json["warning"])
+        self.assertNotIn("warning", succeed(self.run_body(body % "t = {b = 1}")).json)
 
-    def test_a_repeated_unset_gets_a_warning(self) -> None:
+    def test_nothing_is_removed_twice(self) -> None:
         a, b = (op("unset", "/stash/" + name) for name in "ab")
-        for ops, warns in (([a, increment("/gold"), b, a], True), ([a, b], False), ([op("unset", "/stash"), a], False),
-                           ([a, assign("/stash/a/n", 1), a], False), ([a, assign("/stash", {"a": 1}), a], False)):
+        x, y = (op("remove", "/tags", value=name) for name in "xy")
+        self.node.write("seller/s", op("append", "/mail", values=[1, 2]))
+        m, n = (op("delete", "/mail", id=entry["id"])
+                for entry in self.result("return ctx.entries('seller', 's', '/mail').entries"))
+        many = [op("unset", f"/stash/i{i}") for i in range(600)]
+        for ops, fails in (([a, increment("/gold"), b, a], True), ([a, b], False), ([op("unset", "/stash"), a], False),
+                           ([a, assign("/stash/a/n", 1), a], False), ([a, assign("/stash", {"a": 1}), a], False),
+                           ([x, op("add", "/tags", value="y"), x], True), ([x, y], False),
+                           ([x, op("add", "/tags", value="x"), x], False), ([m, m], True), ([m, n], False),
+                           (many + many[:1], True), (many, False)):
             answer = self.run_body("for _, op in ipairs(args.ops) do ctx.change('seller', 's', {op}) end", {"ops": ops})
-            self.assertEqual("the unset of seller/stash/a" in succeed(answer).json.get("warning", ""), warns, ops)
+            if fails:
+                self.assert_problem(answer, "rule_failed", "line 1: the call repeats")
+            else:
+                succeed(answer)
+        self.assert_problem(self.run_body("for i = 1, 2 do ctx.delete('seller', 's') end"), "rule_failed", "duplicate")
 
     def test_every_warning_reaches_the_author(self):
         path = define(self.node, """for i = 1, 50 do ctx.read('t', 'a', i) end
@@ -153,7 +184,7 @@ class OneNode(Case):
             self.assertRegex(warning, r"\(cut\)\nline 1: ctx.read.*$")
         self.assertEqual(len(recorded(flood)), 100)
 
-    def test_a_doubtful_path_or_argument_fails_only_if_data_would_be_lost(self):
+    def test_a_doubtful_path_or_argument_loses_no_data(self):
         put_schema(self.node, "knight", {"fields": {"/buff": {"type": "register"}, "/party": {"type": "list"}}})
         before = {"bag": {"axe": 1, "bow": 2}, "place": {"x": 1}, "deep": {"a": {"b": 1}}, "party": [1, 2], "hp": 5}
         self.node.write("knight/k", assign("", before))
@@ -169,8 +200,8 @@ class OneNode(Case):
                      "ctx.change('knight', ctx.create('knight', {bag = {axe = 1}}), {set({'bag', nil}, 1)})"):
             self.assert_problem(self.run_body(body), "rule_failed", "of a path is nil")
         for path, value in (("'hp'", "6"), ("'place'", "{x = 2, y = 3}"), ("'party'", "{1, 2, 3}"), ("'buff'", "7")):
-            body = f"local path = {{{path}, 'max'}} path[#path] = nil ctx.change('knight', 'k', {{set(path, {value})}})"
-            self.assertIn("name 2 of a path is nil", self.run_body(changed + body).json["warning"])
+            body = f"local p = {{{path}, 'max'}} table.remove(p) ctx.change('knight', 'k', {{set(p, {value})}})"
+            self.assertNotIn("warning", succeed(self.run_body(changed + body)).json)
         self.assertEqual(self.node.state("knight/k"), {**before, "gold": 4, "quests": {"a": 1}, "hp": 6, "buff": 7,
                                                        "place": {"x": 2, "y": 3}, "party": [1, 2, 3]})
         self.assertIn("argument 3", self.run_body(changed + "ctx.delete('knight', 'k', 'retired')").json["warning"])

@@ -15,6 +15,7 @@ from typing import Any
 
 from support import realistic
 from support.builders import increment, op, patch
+from support.calls import define
 from support.cluster import Cluster
 from support.run_seed import SEED
 
@@ -108,10 +109,9 @@ class Tables(unittest.TestCase):
     def test_a_set_is_not_mistaken_for_a_map(self) -> None:
         self.request("PATCH", "/state/hero/a", patch(op("add", "/tags", value="p"), increment("/gold")))
         for state in ("ctx.read('hero', 'a')", "table.copy(ctx.read('hero', 'a'))"):
-            for name in "pq":  # The warning does not depend on whether the set has the element.
-                response = self.run_body(f"return {state}.tags.{name}")
-                self.assertIsNone(response["result"])
-                self.assertIn(f'line 1: the string "{name}" finds nothing in a list', response["warning"])
+            for name in "pq":  # The error does not depend on whether the set has the element.
+                response = self.node.call("POST", define(self.node, f"return {state}.tags.{name}"), {})
+                self.assertIn(f'line 1: the string "{name}" finds nothing in a list', response.json["detail"])
 
     def test_next_tells_a_list_from_a_map(self) -> None:
         self.request("PUT", "/state/hero/a", {"list": ["x"], "map": {"1": "x"}})

@@ -67,7 +67,7 @@ class OneRegion(unittest.TestCase):
                          {"name": "whole", "changed": True, "dryRun": True})
         self.assertEqual(node.call("GET", path).status, 404)
         self.assertTrue(node.call("PUT", path, sent).json["changed"])
-        self.assertEqual(node.call("GET", path).json, sent)
+        self.assertEqual(node.call("GET", path).json, {**sent, "oneKeyForm": True})
         self.assertFalse(node.call("PUT", path, node.call("GET", path).body).json["changed"])
         self.assertEqual(node.call("GET", "/state/gs.action/whole").json["version"], 1)
         self.assertEqual(self.call("whole").json, {"result": 7})
@@ -407,7 +407,8 @@ class OwnCluster(unittest.TestCase):
         cluster.wait_converged()
         assert_equal_digests(eu, us)
         for node in cluster:
-            self.assertEqual(node.call("GET", "/actions/both").json, versions[call(node, "both").json["result"]])
+            self.assertEqual(node.call("GET", "/actions/both").json,
+                             {**versions[call(node, "both").json["result"]], "oneKeyForm": True})
             self.assertEqual(list(listed(node)), ["both", "us-east"])
         self.assertEqual(call(eu, "eu-west", {"id": "a"}, "k").json, first)
 

@@ -95,9 +95,10 @@ class Apply(Case):
         self.assertEqual(self.count_stored(), [0, 0])
         self.assertIn("3 applied, 0 unchanged\nwarning: lib/large.lua is not stored", self.schema("apply", "game"))
         self.assertEqual(self.call("GET", "/actions/earn").json, {
-            **json.loads(GAME["actions/earn.json"]), "source": EARN,
+            **json.loads(GAME["actions/earn.json"]), "source": EARN, "oneKeyForm": True,
             "lib": {name: GAME[f"lib/{name}.lua"] for name in ("pay", "rate")}})
-        self.assertEqual(self.call("GET", "/actions/ping").json, {"source": GAME["actions/ping.lua"]})
+        self.assertEqual(self.call("GET", "/actions/ping").json,
+                         {"source": GAME["actions/ping.lua"], "oneKeyForm": True})
         self.assertEqual(self.call("GET", "/schema/hero").json["check"], CHECK)
 
     def test_a_computed_library_name(self):

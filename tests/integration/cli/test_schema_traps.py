@@ -295,11 +295,11 @@ end""",
     "lib/limits.lua": "return {MAX_WEIGHT = 5, TIER1 = 1}",
     "actions/a.json": json.dumps({"args": {"name": {"value": "string"}, "n": INTEGER, "any": {}}}),
     "actions/a.lua": """local limits = require("limits")
-local function has(set, name) return set[name] end -- ! string
+local function has(set, name) return set[name] end -- !! string
 function run(ctx, args)
   local guild, quest = ctx.read("guild", "a"), ctx.data("quests")[args.name]
   print(has(guild.tags, "a"), has(guild.tags, ctx.player))
-  print((guild.tags or {})[args.any]) -- ! string
+  print((guild.tags or {})[args.any]) -- !! string
   print(guild.deck[args.name]) -- ! string
   print(guild.deck[args.n .. "x"]) -- ! string
   print(guild.deck[quest.id]) -- ! string
@@ -319,7 +319,7 @@ function run(ctx, args)
 end""",
     "actions/b.lua": """function run(ctx, args)
   local guild = ctx.read("guild", "a")
-  if not guild.members[ctx.player] or guild.tags[args.tag] then return end -- ! string
+  if not guild.members[ctx.player] or guild.tags[args.tag] then return end -- !! string
   ctx.change("guild", "a", {{op = "set", path = {"members", ctx.player}, value = ctx.now}}) -- !! removal
 end""",
 }
@@ -421,12 +421,13 @@ class Traps(Case):
     def test_stored_programs_fit_their_schemas_and_tables(self) -> None:
         corpus = EXAMPLES.parent / "tests/integration/compatibility/differential/programs/lua"
         warnings = self.apply({}, "--dry-run", directory=str(corpus), status=1)
+        conversions = {"key_to_string", "key_converted_after_lookup", "keys_to_strings_after_lookup"}
         self.assertEqual({pathlib.Path(place).stem for place in self.errors},
-                         {"change_with_comment", "timer_for_later_action"})
+                         {"change_with_comment", "timer_for_later_action", "quest_in_set", *conversions})
         self.assertEqual([text for text in warnings if re.search("has no (field|column|row)", text)], [])
         doubtful = set(re.findall(r"(\w+)\.(?:lua|json):\d", "\n".join(warnings)))
         self.assertEqual(doubtful, {"inbox", "change_with_comment", "delete_with_comment", "reject_with_message",
-                                    "timer_for_later_action", "quest_in_set"})
+                                    "timer_for_later_action", "quest_in_set", *conversions})
 
     def test_contradictions_stop_a_deployment_and_a_rollback(self) -> None:
         def closed(*names: str) -> dict[str, str]:
