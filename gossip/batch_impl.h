@@ -26,8 +26,9 @@ int gs_event_check(const struct gs_event *event, const gs_origin *origin);
 int gs_event_encode(const struct gs_event *event, gs_hlc clock_first, const gs_hash *detached_hash,
                     struct gs_origin_table *table, struct gs_buffer *out);
 
-/* The beginning of an event up to the number of its changes, and the beginning of a change up to its delta. */
-void gs_event_encode_head(const struct gs_event *event, gs_hlc clock_first, const gs_hash *detached_hash,
+/* The beginning of an event up to the number of its changes, and the beginning of a change up to its delta. With
+ * `is_joint`, the event has neither `detached_hash` nor its request hash. */
+void gs_event_encode_head(const struct gs_event *event, gs_hlc clock_first, const gs_hash *detached_hash, bool is_joint,
                           struct gs_buffer *out);
 void gs_event_encode_names(const struct gs_event_change *change, struct gs_buffer *out);
 

@@ -1,24 +1,36 @@
 #include "gossip/sealed_impl.h"
 
-static void read_idempotency(struct gs_reader *reader, struct gs_idempotency *ret_idempotency) {
+/* Returns whether it has the request hash, which is otherwise in a joint part. */
+static bool read_idempotency(struct gs_reader *reader, struct gs_idempotency *ret_idempotency) {
     if (gs_peek_kind(reader) == GS_KIND_NIL) {
         gs_read_nil(reader);
-        return;
+        return false;
     }
     ret_idempotency->present = true;
-    gs_read_array_exact(reader, 3);
+    const uint32_t members = gs_read_array(reader, UINT32_MAX);
+    if (members != 2 && members != 3) {
+        gs_reader_fail(reader, GS_EFORMAT);
+    }
     gs_read_bin_exact(reader, ret_idempotency->key, sizeof ret_idempotency->key);
     ret_idempotency->item = gs_read_u32(reader, UINT32_MAX);
-    gs_read_bin_exact(reader, ret_idempotency->request, sizeof ret_idempotency->request);
+    if (members == 3) {
+        gs_read_bin_exact(reader, ret_idempotency->request, sizeof ret_idempotency->request);
+    }
+    return members == 3;
 }
 
-static void read_detached_hash(struct gs_reader *reader, struct gs_event *event) {
-    if (gs_peek_kind(reader) == GS_KIND_NIL) {
+/* Returns whether the event has a joint part. */
+static bool read_detached_hash(struct gs_reader *reader, struct gs_event *event) {
+    const enum gs_kind kind = gs_peek_kind(reader);
+    if (kind == GS_KIND_NIL) {
         gs_read_nil(reader);
-        return;
+    } else if (kind == GS_KIND_BOOL) {
+        event->has_detached = gs_read_bool(reader);
+    } else {
+        event->has_detached = true;
+        gs_read_bin_exact(reader, event->detached_hash.bytes, sizeof event->detached_hash.bytes);
     }
-    event->has_detached = true;
-    gs_read_bin_exact(reader, event->detached_hash.bytes, sizeof event->detached_hash.bytes);
+    return kind == GS_KIND_BOOL;
 }
 
 /* Reads the hash that stands for a delta. gs_record_attach decodes the delta itself. */
@@ -82,14 +94,20 @@ static int read_event(struct gs_reader *reader, const struct gs_batch_head *head
     event.clock = head->clock_first + after;
     event.event_type = gs_read_str(reader, GS_ID_BYTES_MAX);
     event.actor = gs_read_str(reader, GS_ACTOR_BYTES_MAX);
-    read_idempotency(reader, &event.idempotency);
-    read_detached_hash(reader, &event);
+    const bool has_request = read_idempotency(reader, &event.idempotency);
+    const bool is_joint = read_detached_hash(reader, &event);
     const uint64_t flags = members == 7 ? gs_read_uint(reader) : 0;
-    if (members == 7 && (flags == 0 || flags > UINT8_MAX)) {
+    if ((members == 7 && (flags == 0 || flags > UINT8_MAX)) || (event.idempotency.present && has_request == is_joint)) {
         return gs_reader_fail(reader, GS_EFORMAT);
     }
     event.flags = (uint8_t)flags;
     int error = read_changes(reader, head, table, arena, &event);
+    if (error == 0 && is_joint) {
+        if (event.sealed == NULL || event.change_count != 1) {
+            return gs_reader_fail(reader, GS_EFORMAT);
+        }
+        ((struct gs_sealed_source *)event.sealed)->is_joint = true; /* read_sealed allocated it */
+    }
     if (error == 0) {
         error = gs_event_check(&event, &head->origin);
     }

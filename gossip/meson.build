@@ -21,6 +21,7 @@ gossip_lib = static_library(
     'frame.c',
     'handshake.c',
     'identity.c',
+    'joint.c',
     'link.c',
     'member.c',
     'member_message.c',

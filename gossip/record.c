@@ -97,21 +97,19 @@ static int attach_detached(struct gs_event *event, struct gs_slice detached) {
     return 0;
 }
 
-/* The progress of gs_record_attach: the current event, and the least slot that its next part may have. */
+/* The progress of gs_record_attach: the current event, and the progress through its parts. */
 struct attaching {
     struct gs_event *events;
     uint32_t index;
-    uint32_t next_slot;
-    bool has_request;
+    struct gs_attaching parts;
 };
 
 /* Finishes the events before `index`. */
 static int advance(struct attaching *at, uint32_t index) {
     int error = 0;
     for (; error == 0 && at->index < index; at->index++) {
-        error = at->events[at->index].sealed != NULL ? gs_sealed_finish(&at->events[at->index], at->has_request) : 0;
-        at->next_slot = 0;
-        at->has_request = false;
+        error = at->events[at->index].sealed != NULL ? gs_sealed_finish(&at->events[at->index], &at->parts) : 0;
+        at->parts = (struct gs_attaching){0};
     }
     return error;
 }
@@ -128,10 +126,9 @@ static int attach_one(struct gs_reader *reader, struct attaching *at, uint32_t c
         return error;
     }
     if (at->events[index].sealed != NULL) {
-        at->has_request = at->has_request || gs_part_slot(part) == GS_SLOT_REQUEST;
-        return gs_sealed_attach(&at->events[index], part, &at->next_slot);
+        return gs_sealed_attach(&at->events[index], part, &at->parts);
     }
-    return at->next_slot++ == 0 ? attach_detached(&at->events[index], part) : GS_EFORMAT;
+    return at->parts.next_slot++ == 0 ? attach_detached(&at->events[index], part) : GS_EFORMAT;
 }
 
 int gs_record_attach(const struct gs_record *record, struct gs_event *events, uint32_t count) {
@@ -157,8 +154,11 @@ int gs_record_peek_detached(const struct gs_record *record, struct gs_event *eve
         if (reader.error != 0 || index >= count) {
             return GS_EFORMAT;
         }
+        struct gs_joint joint;
         if (events[index].sealed == NULL) {
             events[index].detached = part;
+        } else if (gs_event_is_joint(&events[index]) && gs_joint_parse(part, &joint)) {
+            events[index].detached = joint.data.length > 0 ? joint.data : (struct gs_slice){0};
         } else if (gs_part_slot(part) == GS_SLOT_DATA) {
             events[index].detached = gs_slice_make(part.bytes + GS_PART_HEAD_SIZE, part.length - GS_PART_HEAD_SIZE);
         }

@@ -24,6 +24,11 @@ struct gs_removal {
     struct gs_removal_proof proof;
 };
 
+/* True if the change has its values in the signed batch, where no erasure can remove them. */
+static inline bool gs_change_is_unsealed(const struct gs_event_change *change) {
+    return change->seal == GS_SEAL_NONE && !change->delta.erases;
+}
+
 /* Signs the erasure of an aggregate. `type` and `id` must be valid (gs_id_valid). */
 struct gs_removal gs_removal_sign(const struct gs_key_pair *keys, const gs_cluster *cluster, struct gs_slice type,
                                   struct gs_slice id);

@@ -39,11 +39,8 @@ static int attach_request(struct gs_event *event, struct gs_slice part) {
 }
 
 /* If the origin signed bytes that are not a delta, the sender is not at fault: the change becomes GS_SEAL_INVALID. */
-static int attach_change(const struct gs_sealed_source *source, struct gs_event_change *change, struct gs_slice part) {
-    if (!has_hash(part, change->sealed, GS_HASH_SIZE)) {
-        return GS_ESIGNATURE;
-    }
-    const struct gs_slice content = content_of(part);
+static int attach_delta(const struct gs_sealed_source *source, struct gs_event_change *change,
+                        struct gs_slice content) {
     struct gs_delta delta = change->delta;
     struct gs_reader reader;
     gs_reader_init(&reader, content.bytes, content.length);
@@ -74,13 +71,38 @@ static struct gs_event_change *changes_of(const struct gs_event *event) {
     return (struct gs_event_change *)event->changes;
 }
 
-int gs_sealed_attach(struct gs_event *event, struct gs_slice part, uint32_t *next_slot) {
-    const uint32_t marked = gs_part_slot(part);
-    const uint32_t slot = marked & ~(uint32_t)GS_SLOT_PROOF;
-    if (slot < *next_slot || slot >= GS_SLOT_CHANGE + event->change_count) {
+static int attach_joint(struct gs_event *event, struct gs_slice part, struct gs_attaching *at) {
+    struct gs_event_change *change = changes_of(event);
+    struct gs_joint joint;
+    gs_hash hash;
+    if (change->seal != GS_SEAL_CLOSED || !gs_joint_parse(part, &joint) ||
+        event->idempotency.present != (joint.request.length > 0) ||
+        event->has_detached != (joint.data.length + joint.data_hash.length > 0)) {
         return GS_EFORMAT;
     }
-    *next_slot = slot + 1;
+    gs_joint_hash(&joint, &hash);
+    if (memcmp(hash.bytes, change->sealed, GS_HASH_SIZE) != 0) {
+        return GS_ESIGNATURE;
+    }
+    at->has_request = event->idempotency.present;
+    memcpy(event->idempotency.request, joint.request.bytes, joint.request.length);
+    if (joint.data.length > 0 && gs_detached_check(joint.data) == 0) {
+        event->detached = joint.data;
+    }
+    return attach_delta(event->sealed, change, joint.delta);
+}
+
+int gs_sealed_attach(struct gs_event *event, struct gs_slice part, struct gs_attaching *at) {
+    const uint32_t marked = gs_part_slot(part);
+    if (gs_event_is_joint(event) && marked != (GS_SLOT_CHANGE | GS_SLOT_PROOF)) {
+        return attach_joint(event, part, at);
+    }
+    const uint32_t slot = marked & ~(uint32_t)GS_SLOT_PROOF;
+    if (slot < at->next_slot || slot >= GS_SLOT_CHANGE + event->change_count) {
+        return GS_EFORMAT;
+    }
+    at->next_slot = slot + 1;
+    at->has_request = at->has_request || slot == GS_SLOT_REQUEST;
     if (slot < GS_SLOT_CHANGE) {
         return marked == GS_SLOT_DATA      ? attach_data(event, part)
                : marked == GS_SLOT_REQUEST ? attach_request(event, part)
@@ -90,10 +112,14 @@ int gs_sealed_attach(struct gs_event *event, struct gs_slice part, uint32_t *nex
     if (change->seal != GS_SEAL_CLOSED) {
         return GS_EFORMAT;
     }
-    return marked == slot ? attach_change(event->sealed, change, part) : attach_proof(change, part);
+    if (marked != slot) {
+        return attach_proof(change, part);
+    }
+    return has_hash(part, change->sealed, GS_HASH_SIZE) ? attach_delta(event->sealed, change, content_of(part))
+                                                        : GS_ESIGNATURE;
 }
 
-int gs_sealed_finish(struct gs_event *event, bool has_request) {
+int gs_sealed_finish(struct gs_event *event, const struct gs_attaching *at) {
     struct gs_event_change *changes = changes_of(event);
     bool has_proof = false;
     size_t bytes = 0;
@@ -104,7 +130,7 @@ int gs_sealed_finish(struct gs_event *event, bool has_request) {
         has_proof = has_proof || changes[i].seal == GS_SEAL_REMOVED;
         bytes += changes[i].bytes;
     }
-    if (event->idempotency.present && !has_request && !has_proof) {
+    if (event->idempotency.present && !at->has_request && !has_proof) {
         return GS_ESIGNATURE;
     }
     if (bytes <= GS_EVENT_BYTES_MAX && gs_event_check(event, &changes[0].delta.origin) == 0) {

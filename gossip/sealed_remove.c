@@ -104,9 +104,11 @@ static bool changes_erased(const struct gs_strip *strip, const struct gs_event *
 /* Appends the current part, a proof in its place, or nothing. Returns true if it appended the part itself. */
 static bool strip_part(const struct gs_strip *strip, const struct gs_event *event, const struct parts *parts,
                        struct gs_buffer *out, uint32_t *count) {
-    const uint32_t slot = event->sealed != NULL ? gs_part_slot(parts->bytes) : GS_SLOT_DATA;
-    if (slot == GS_SLOT_DATA &&
-        ((strip->events != NULL && strip->events[parts->index]) || changes_erased(strip, event, false))) {
+    struct gs_joint joint = {};
+    const bool is_joint = gs_event_is_joint(event) && gs_joint_parse(parts->bytes, &joint);
+    const uint32_t slot = is_joint ? GS_SLOT_CHANGE : event->sealed != NULL ? gs_part_slot(parts->bytes) : GS_SLOT_DATA;
+    const bool loses_data = strip->events != NULL && strip->events[parts->index];
+    if (slot == GS_SLOT_DATA && (loses_data || changes_erased(strip, event, false))) {
         return false;
     }
     if (slot == GS_SLOT_REQUEST && changes_erased(strip, event, true)) {
@@ -116,6 +118,13 @@ static bool strip_part(const struct gs_strip *strip, const struct gs_event *even
     const struct gs_removal *removal = is_change ? find(strip, &event->changes[slot - GS_SLOT_CHANGE]) : NULL;
     (*count)++;
     gs_write_uint(out, parts->index);
+    if (removal == NULL && loses_data && joint.data.length > 0) {
+        struct gs_buffer rest = {};
+        gs_joint_write_without_data(&joint, &rest);
+        gs_write_bin(out, rest.bytes, rest.length);
+        gs_buffer_close(&rest);
+        return false;
+    }
     if (removal == NULL) {
         gs_write_bin(out, parts->bytes.bytes, parts->bytes.length);
         return true;
@@ -165,12 +174,23 @@ int gs_record_strip(struct gs_slice bytes, const struct gs_strip *strip, struct 
     return error;
 }
 
-static bool is_same_or_proof(const struct parts *before, const struct parts *after) {
-    const uint32_t slot = gs_part_slot(before->bytes);
+static bool is_without_data(const struct gs_joint *joint, struct gs_slice after) {
+    struct gs_buffer rest = {};
+    gs_joint_write_without_data(joint, &rest);
+    const bool is_same = gs_slice_compare(gs_slice_make(rest.bytes, rest.length), after) == 0;
+    gs_buffer_close(&rest);
+    return is_same;
+}
+
+static bool is_same_or_erased(const struct parts *before, const struct parts *after) {
+    struct gs_joint joint;
+    const bool is_joint = gs_joint_parse(before->bytes, &joint);
+    const uint32_t slot = is_joint ? GS_SLOT_CHANGE : gs_part_slot(before->bytes);
     const bool is_proof = after->bytes.length == GS_PART_PROOF_SIZE && slot >= GS_SLOT_CHANGE &&
                           slot < GS_SLOT_CHANGE + GS_EVENT_AGGREGATES_MAX &&
                           gs_part_slot(after->bytes) == (slot | GS_SLOT_PROOF);
-    return before->index == after->index && (is_proof || gs_slice_compare(before->bytes, after->bytes) == 0);
+    return before->index == after->index && (is_proof || gs_slice_compare(before->bytes, after->bytes) == 0 ||
+                                             (is_joint && is_without_data(&joint, after->bytes)));
 }
 
 bool gs_record_is_stripped_from(struct gs_slice before, struct gs_slice after) {
@@ -186,7 +206,7 @@ bool gs_record_is_stripped_from(struct gs_slice before, struct gs_slice after) {
     while (next_part(&wants)) { /* both ascend */
         bool found = false;
         while (!found && next_part(&has)) {
-            found = is_same_or_proof(&has, &wants);
+            found = is_same_or_erased(&has, &wants);
         }
         if (!found) {
             return false;

@@ -27,15 +27,19 @@ static void begin_part(struct gs_batch_writer *writer, uint32_t slot) {
     }
 }
 
+static int add_part(struct gs_batch_writer *writer) {
+    gs_write_uint(&writer->detached, writer->count);
+    gs_write_bin(&writer->detached, writer->part.bytes, writer->part.length);
+    writer->detached_count++;
+    return writer->detached.failed;
+}
+
 static int end_part(struct gs_batch_writer *writer, gs_hash *ret_hash) {
     if (writer->part.failed != 0) {
         return writer->part.failed;
     }
     gs_part_hash(gs_slice_make(writer->part.bytes, writer->part.length), ret_hash);
-    gs_write_uint(&writer->detached, writer->count);
-    gs_write_bin(&writer->detached, writer->part.bytes, writer->part.length);
-    writer->detached_count++;
-    return writer->detached.failed;
+    return add_part(writer);
 }
 
 static int add_bytes(struct gs_batch_writer *writer, uint32_t slot, struct gs_slice bytes, gs_hash *ret_hash) {
@@ -59,10 +63,38 @@ static int add_change(struct gs_batch_writer *writer, const struct gs_event *eve
     return 0;
 }
 
-int gs_sealed_append(struct gs_batch_writer *writer, const struct gs_event *event, gs_hlc clock_first) {
+static int append_joint(struct gs_batch_writer *writer, const struct gs_event *event, gs_hlc clock_first,
+                        size_t *bytes) {
+    uint8_t salt[GS_JOINT_SALT_SIZE];
+    gs_hash hash;
+    struct gs_buffer *part = &writer->part;
+    struct gs_joint joint = {
+        .salt = gs_slice_make(salt, sizeof salt),
+        .request = gs_slice_make(event->idempotency.request, event->idempotency.present ? GS_JOINT_REQUEST_SIZE : 0),
+        .data = event->has_detached ? event->detached : (struct gs_slice){}};
+    take_salt(&writer->salts, salt);
+    part->length = 0;
+    part->failed = 0;
+    gs_joint_write(&joint, part); /* without the delta, which comes last */
+    const size_t delta_at = part->length;
+    const int error = gs_delta_encode(&event->changes[0].delta, &writer->origins, part);
+    if (error != 0 || part->failed != 0) {
+        return error != 0 ? error : part->failed;
+    }
+    joint.delta = gs_slice_make(part->bytes + delta_at, part->length - delta_at);
+    *bytes = joint.delta.length;
+    gs_joint_hash(&joint, &hash);
+    gs_event_encode_head(event, clock_first, NULL, true, &writer->events);
+    gs_event_encode_names(&event->changes[0], &writer->events);
+    gs_write_bin(&writer->events, hash.bytes, sizeof hash.bytes);
+    writer->reserved +=
+        part->length + GS_HASH_SIZE < GS_PART_PROOF_SIZE ? GS_PART_PROOF_SIZE - part->length : GS_HASH_SIZE;
+    return add_part(writer);
+}
+
+static int append_parts(struct gs_batch_writer *writer, const struct gs_event *event, gs_hlc clock_first,
+                        size_t *bytes) {
     struct gs_event signed_event = *event;
-    const size_t begin = writer->events.length;
-    size_t sealed_bytes = 0;
     int error = 0;
     if (event->has_detached && event->detached.length > 0) {
         error = add_bytes(writer, GS_SLOT_DATA, event->detached, &signed_event.detached_hash);
@@ -73,14 +105,24 @@ int gs_sealed_append(struct gs_batch_writer *writer, const struct gs_event *even
         error = add_bytes(writer, GS_SLOT_REQUEST, request, &hash);
         memcpy(signed_event.idempotency.request, hash.bytes, sizeof signed_event.idempotency.request);
     }
-    gs_event_encode_head(&signed_event, clock_first, event->has_detached ? &signed_event.detached_hash : NULL,
+    gs_event_encode_head(&signed_event, clock_first, event->has_detached ? &signed_event.detached_hash : NULL, false,
                          &writer->events);
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
         const struct gs_event_change *change = &event->changes[i];
         gs_event_encode_names(change, &writer->events);
-        error = change->seal != GS_SEAL_NONE ? add_change(writer, event, i, &sealed_bytes)
+        error = change->seal != GS_SEAL_NONE ? add_change(writer, event, i, bytes)
                                              : gs_delta_encode(&change->delta, &writer->origins, &writer->events);
     }
+    return error;
+}
+
+/* Only members of feature level 35 read an event with flags, and all of them read joint parts. */
+int gs_sealed_append(struct gs_batch_writer *writer, const struct gs_event *event, gs_hlc clock_first) {
+    const size_t begin = writer->events.length;
+    const bool is_joint =
+        event->flags != 0 && event->change_count == 1 && (!event->has_detached || event->detached.length > 0);
+    size_t sealed_bytes = 0;
+    int error = (is_joint ? append_joint : append_parts)(writer, event, clock_first, &sealed_bytes);
     error = error != 0 ? error : writer->events.failed;
     return error == 0 && writer->events.length - begin + sealed_bytes > GS_EVENT_BYTES_MAX ? GS_ETOOBIG : error;
 }

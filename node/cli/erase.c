@@ -17,19 +17,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* After a split, every shard's log has the aggregate's values. The shard that has already recorded the erasure does not
- * record it again. */
-static int send_to_all(struct gs_shards *shards, const char *path, const struct gs_buffer *body) {
-    if (gs_shards_select_all(shards) != 0) {
-        return gs_cli_fail("erase", "only one shard has received the erasure, but after a split every shard needs it");
-    }
-    struct gs_cli_client client = {.shards = shards, .reports_body = true};
-    while (gs_shards_next(shards)) {
-        gs_shards_record(shards, gs_cli_erase_post(&client, path, body));
-    }
-    gs_cli_client_close(&client);
-    return gs_shards_finish(shards, GS_SHARDS_REPEAT);
-}
+enum { EXIT_RETAINED = 3 };
 
 static void print_wait(struct gs_slice progress) {
     const struct gs_slice cause = gs_map_text(progress, "waitsFor");
@@ -38,6 +26,32 @@ static void print_wait(struct gs_slice progress) {
                  gs_slice_is(cause, "snapshot") ? "loaded its snapshot" : "received the erasure");
         gs_show_print_json(progress, "awaitedRegions", "\n");
     }
+}
+
+/* Reads the progress of the current shard, and adds its unsealed events to `*unsealed`. */
+static int read_progress(struct gs_cli_client *client, const char *path, uint64_t *unsealed) {
+    (void)gs_cli_send(client, "GET", NULL, "%s", path);
+    if (gs_cli_check(client) != 0) {
+        return gs_cli_fail("erase", "the aggregate is erased, but its progress is unknown; repeat the command");
+    }
+    *unsealed += gs_show_number(client->json, "unsealedEvents");
+    return 0;
+}
+
+/* After a split, every shard's log has the aggregate's values. The shard that has already recorded the erasure does not
+ * record it again. */
+static int send_to_all(struct gs_shards *shards, const char *path, const struct gs_buffer *body, uint64_t *unsealed) {
+    if (gs_shards_select_all(shards) != 0) {
+        return gs_cli_fail("erase", "only one shard has received the erasure, but after a split every shard needs it");
+    }
+    struct gs_cli_client client = {.shards = shards, .reports_body = true};
+    *unsealed = 0;
+    while (gs_shards_next(shards)) {
+        const int status = gs_cli_erase_post(&client, path, body);
+        gs_shards_record(shards, status != 0 ? status : read_progress(&client, path, unsealed));
+    }
+    gs_cli_client_close(&client);
+    return gs_shards_finish(shards, GS_SHARDS_REPEAT);
 }
 
 static int erase_aggregate(const char *name, const char *reason, struct gs_shards *shards, bool json) {
@@ -56,11 +70,10 @@ static int erase_aggregate(const char *name, const char *reason, struct gs_shard
         status = gs_shards_select_one(shards);
     }
     status = status != 0 ? status : gs_cli_erase_post(&client, path, &body);
-    if (status == 0 && !json) {
-        (void)gs_cli_send(&progress, "GET", NULL, "%s", path); /* the erasure has succeeded, whatever the response */
-    }
+    uint64_t unsealed = 0;
+    const int unknown = status == 0 ? read_progress(&progress, path, &unsealed) : 0;
     if (status == 0 && shards->option == NULL && gs_show_flag(client.json, "needsAllShards")) {
-        status = send_to_all(shards, path, &body);
+        status = send_to_all(shards, path, &body, &unsealed);
     }
     if (status == 0 && json) {
         struct gs_buffer line = {0};
@@ -73,10 +86,18 @@ static int erase_aggregate(const char *name, const char *reason, struct gs_shard
         gs_print("%s is erased; GET %s reports each region's progress on disk\n", name, path);
         print_wait(progress.json);
     }
+    if (status == 0 && unsealed > 0) {
+        (void)fflush(stdout);
+        (void)gs_cli_fail(
+            "erase",
+            "the log keeps the values of %" PRIu64
+            " unsealed event%s, which only retention (GS_RETENTION) removes; the erasure ends as \"retained\"",
+            unsealed, unsealed == 1 ? "" : "s");
+    }
     gs_buffer_close(&body);
     gs_cli_client_close(&progress);
     gs_cli_client_close(&client);
-    return status;
+    return status != 0 ? status : unsealed > 0 ? EXIT_RETAINED : unknown;
 }
 
 int gs_cli_erase(int argc, char **argv) {

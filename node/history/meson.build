@@ -37,7 +37,7 @@ history_lib = static_library(
   files(
     'audit_source.c',
     'erase.c',
-    'erased_events.c',
+    'erasure_progress.c',
     'fed_reader.c',
     'finding.c',
     'log_sample.c',

@@ -1,5 +1,6 @@
 #include "node/history/removal.h"
 
+#include "node/base/assertion.h"
 #include "node/history/locate.h"
 #include "node/store/log/rewrite.h"
 
@@ -43,21 +44,49 @@ static bool is_full(const struct step *step) {
            step->segment_count >= SEGMENTS_MAX || step->rewrites->length >= REWRITE_BYTES_MAX;
 }
 
-/* Adds the replacement of `step->record`, if it needs one. */
+/* Notes the unsealed changes of erased aggregates in `step->record`. Returns an error of gs_batch_decode. */
+static int find_unsealed(struct step *step, bool *ret_found) {
+    struct gs_record record;
+    struct gs_batch_head head;
+    struct gs_arena arena = {};
+    struct gs_event *events = NULL;
+    int error = gs_record_parse(gs_slice_make(step->record.bytes, step->record.length), &record);
+    error = error != 0 ? error : gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
+    error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
+    for (uint32_t i = 0; error == 0 && i < head.count; i++) {
+        for (const struct gs_event_change *it = events[i].changes; it != events[i].changes + events[i].change_count;
+             it++) {
+            const struct gs_removal *erased = gs_change_is_unsealed(it) ? gs_removal_list_find(&step->list, it) : NULL;
+            if (erased != NULL) {
+                step->walk->unsealed |= 1U << (erased - step->list.removals);
+                *ret_found = true;
+            }
+        }
+    }
+    gs_arena_close(&arena);
+    return error;
+}
+
+/* Adds the replacement of `step->record`, if it or its derived rows need one. */
 static int strip(struct step *step, uint64_t position) {
     const struct gs_strip what = {.find = gs_removal_list_find, .context = &step->list};
     bool changed = false;
+    bool has_unsealed = false;
     step->reads++;
     step->read_bytes += step->record.length;
     step->stripped.length = 0;
     int error =
         gs_record_strip(gs_slice_make(step->record.bytes, step->record.length), &what, &step->stripped, &changed);
+    error = error != 0 ? error : find_unsealed(step, &has_unsealed);
     if (error != 0) {
         return error == GS_ENOMEM ? error : GS_ECORRUPT;
     }
-    if (changed) {
-        gs_store_rewrite_add(step->rewrites, position, gs_slice_make(step->stripped.bytes, step->stripped.length));
+    if (changed || has_unsealed) {
+        const struct gs_buffer *record = changed ? &step->stripped : &step->record;
+        gs_store_rewrite_add(step->rewrites, position, gs_slice_make(record->bytes, record->length));
         step->rewrite_count++;
+    }
+    if (changed) {
         const struct gs_history_methods *methods = step->reader->methods;
         const uint64_t segment = methods->last_segment != NULL ? methods->last_segment(step->reader) : 0;
         step->segment_count += segment != step->segment;
@@ -251,6 +280,7 @@ static int scan(struct step *step) {
 int gs_removal_walk_step(struct gs_removal_walk *walk, struct gs_history_reader *reader,
                          const struct gs_erased_state *states, const struct gs_removal *removals, uint32_t count,
                          struct gs_buffer *rewrites) {
+    GS_ASSERT(count <= 8 * sizeof walk->unsealed);
     struct step step = {
         .walk = walk, .reader = reader, .list = {.removals = removals, .count = count}, .rewrites = rewrites};
     int error = reader->methods->base(reader, &step.base);
@@ -279,20 +309,4 @@ struct gs_erased_state gs_removal_marker(const struct gs_erased_state *state, ch
     return (struct gs_erased_state){.type = gs_slice_make(GS_ERASURE_TYPE, sizeof GS_ERASURE_TYPE - 1),
                                     .id = gs_erasure_id(state->type, state->id, id),
                                     .version = state->version};
-}
-
-int gs_removal_is_complete(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,
-                           bool *ret_complete) {
-    uint64_t removed = 0;
-    uint64_t version = 0;
-    if (reader->methods->removed_version == NULL) {
-        *ret_complete = true;
-        return 0;
-    }
-    int error = reader->methods->removed_version(reader, type, id, &removed);
-    error = error != 0 ? error : reader->methods->version(reader, type, id, &version);
-    if (error == 0) {
-        *ret_complete = removed > 0 && removed >= version;
-    }
-    return error;
 }

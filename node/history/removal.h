@@ -21,14 +21,17 @@ struct gs_removal_walk {
     uint32_t origin;     /* the number of origins whose records were scanned */
     /* The number of origins at the log's truncation point. If it changes, the scan of the origins restarts. */
     uint32_t origin_count;
-    uint64_t seq; /* the last scanned event of the origin that is being scanned */
+    uint64_t seq;      /* the last scanned event of the origin that is being scanned */
+    uint32_t unsealed; /* Bit i is set if the log has signed values of the aggregate i, which cannot be removed. */
     bool is_done;
 };
 
 /* Continues the search for log records with values of the erased aggregates in `states`, and appends copies without
- * those values to `rewrites` (node/store/log/rewrite.h). A step ends after 32 records, or once it has reached 128 KiB.
- * It may append nothing although the search is not done. `removals[i]` is the proof of erasure for `states[i]`. The
- * reader's index must include the versions in `states`. Returns 0, GS_ENOMEM, GS_ECORRUPT or an error of the reader. */
+ * those values to `rewrites` (node/store/log/rewrite.h). It also appends each record with their unsealed values,
+ * because its derived rows must lose them. `count` is at most 32. A step ends after 32 records, or once it has reached
+ * 128 KiB. It may append nothing although the search is not done. `removals[i]` is the proof of erasure for
+ * `states[i]`. The reader's index must include the versions in `states`. Returns 0, GS_ENOMEM, GS_ECORRUPT or an error
+ * of the reader. */
 int gs_removal_walk_step(struct gs_removal_walk *walk, struct gs_history_reader *reader,
                          const struct gs_erased_state *states, const struct gs_removal *removals, uint32_t count,
                          struct gs_buffer *rewrites);
@@ -36,11 +39,6 @@ int gs_removal_walk_step(struct gs_removal_walk *walk, struct gs_history_reader 
 /* Returns the aggregate whose checkpointed state is marked when the removal is complete. That is the erased aggregate
  * itself, or the gs.erasure record of a foreign one, whose id is written to `id`. */
 struct gs_erased_state gs_removal_marker(const struct gs_erased_state *state, char id[GS_ERASURE_ID_SIZE]);
-
-/* Sets `*ret_complete` to whether the store has removed the values of all indexed versions of an erased aggregate.
- * `type` and `id` name its marker. It is always true for an in-memory store. Returns 0 or an error of the reader. */
-int gs_removal_is_complete(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,
-                           bool *ret_complete);
 
 /* The erased aggregates whose values are being removed from the log. It is the context for gs_removal_list_find, which
  * serves as the callback gs_strip.find. */

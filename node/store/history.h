@@ -80,10 +80,10 @@ struct gs_history_methods {
     /* The newest kept state of an aggregate up to `version`; `ret_state` is zeroed or reused. GS_ENOTFOUND. */
     int (*state)(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id, uint64_t version,
                  struct gs_kept_state *ret_state);
-    /* The version of an erased aggregate up to which its values are removed (removal.h), or 0. NULL if the engine
-     * writes nothing to a disk. */
+    /* The version of an erased aggregate up to which its values are removed (removal.h), or 0, and whether that
+     * removal left unsealed values. NULL if the engine writes nothing to a disk. */
     int (*removed_version)(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,
-                           uint64_t *ret_version);
+                           uint64_t *ret_version, bool *ret_is_unsealed);
     /* Like gs_store_methods.visit_kept, but also for a store of an earlier release. `span` is that of this transaction,
      * which the caller must end after an error. NULL if the engine writes nothing to a disk. */
     int (*visit_kept)(struct gs_history_reader *reader, const struct gs_log_span *span,

@@ -53,6 +53,7 @@ postgresql_migrations = custom_target(
     '../../sql/postgresql/0023_ownership.sql',
     '../../sql/postgresql/0024_no_packing.sql',
     '../../sql/postgresql/0025_audit_coverage.sql',
+    '../../sql/postgresql/0026_erased_rows.sql',
   ),
   output: 'postgresql_migrations.c',
   command: [python, files('../../sql/embed.py'), 'postgresql', '@OUTPUT@', '@INPUT@'],

@@ -21,6 +21,7 @@ struct gs_erased_state {
     /* The aggregate belongs to another shard, and has no erased state here. `version` is that of its gs.erasure record.
      */
     bool is_foreign;
+    bool is_unsealed; /* The removal has found signed values of the aggregate, which stay in the log. */
 };
 
 struct gs_removal_methods {
@@ -35,13 +36,15 @@ struct gs_removal_methods {
     /* Replaces the entries in a row of the conflict ledger that `read_ledger` returned. */
     int (*replace_ledger)(struct gs_store *store, const struct gs_keep_entries *row);
 
-    /* Replaces log records with their new versions in the list `rewrites` (node/store/log/rewrite.h). Returns the
-     * errors of gs_store_methods.rewrite. */
-    int (*rewrite_list)(struct gs_store *store, struct gs_slice rewrites);
+    /* Replaces log records with their new versions in the list `rewrites` (node/store/log/rewrite.h). Rows that
+     * are derived from them lose all operations on the aggregates in `states`, even if a record stays as it is. Returns
+     * the errors of gs_store_methods.rewrite. */
+    int (*rewrite_list)(struct gs_store *store, struct gs_slice rewrites, const struct gs_erased_state *states,
+                        uint32_t count);
 
     /* Records that each of these erased aggregates has had its values removed from the store, up to the given version.
-     * gs_history_methods.removed_version returns that version. GS_EBUSY means that the engine is still working on the
-     * last `scrub`. */
+     * gs_history_methods.removed_version returns that version and `is_unsealed`. GS_EBUSY means that the engine is
+     * still working on the last `scrub`. */
     int (*mark)(struct gs_store *store, const struct gs_erased_state *states, uint32_t count);
 };
 

@@ -5,6 +5,7 @@
 #include "node/model/render/render.h"
 #include "node/script/script.h"
 #include "node/verdicts/past_gains.h"
+#include "node/verdicts/redaction.h"
 
 #include <globalstate/fields.h>
 #include <globalstate/json_document.h>
@@ -43,16 +44,23 @@ static int copy_name(struct gs_arena *arena, struct gs_slice name, struct gs_sli
     return copy != NULL ? 0 : GS_ENOMEM;
 }
 
-static int load_rules(const struct gs_evaluator *evaluator, const struct gs_event_change *change,
-                      struct gs_cached_rules *cached) {
+int gs_rules_at_change(const struct gs_past *past, const struct gs_event_change *change,
+                       struct gs_cached_rules *cached) {
     const struct gs_past_point point = {
         .kind = GS_POINT_BEFORE, .clock = change->delta.clock, .origin = change->delta.origin};
     struct gs_past_state schema = {0};
     struct gs_problem problem = {0};
-    int error = gs_past_rebuild(evaluator->past, gs_slice_make(GS_SCHEMA_TYPE, strlen(GS_SCHEMA_TYPE)),
-                                change->aggregate_type, &point, &schema, &problem);
+    int error = gs_past_rebuild(past, gs_slice_make(GS_SCHEMA_TYPE, strlen(GS_SCHEMA_TYPE)), change->aggregate_type,
+                                &point, &schema, &problem);
     error = error != 0 ? error : gs_rules_load(schema.aggregate, &cached->arena, &cached->rules, &cached->exists);
     gs_past_state_close(&schema);
+    return error;
+}
+
+static int load_rules(const struct gs_evaluator *evaluator, const struct gs_event_change *change,
+                      struct gs_cached_rules *cached) {
+    struct gs_problem problem = {0};
+    int error = gs_rules_at_change(evaluator->past, change, cached);
     if (error == 0 && cached->exists && cached->rules.check.length > 0 && evaluator->calls != NULL &&
         evaluator->calls->compile(evaluator->scripts, cached->rules.check, &cached->rules.script, &problem) ==
             GS_ENOMEM) {
@@ -226,15 +234,6 @@ bool gs_rule_finding_read(struct gs_reader *reader, struct gs_rule_finding *ret_
     return reader->error == 0;
 }
 
-/* A violation record is not sealed, so an erasure could not remove the values that details and map keys contain. */
-static void omit_values(struct gs_violations *violations) {
-    for (uint32_t i = 0; i < violations->count; i++) {
-        struct gs_violation *violation = &violations->items[i];
-        violation->path.depth = violation->path.depth > 1 ? 1 : violation->path.depth;
-        violation->detail = GS_PERSONAL_DETAIL;
-    }
-}
-
 static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *event, uint32_t index,
                        const struct gs_rules *rules, const struct gs_aggregate *state,
                        const struct gs_event_change *adapted, struct gs_violating_event *violating) {
@@ -253,7 +252,7 @@ static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *ev
     }
     drop_spent_bounds(rules, &violations);
     if (change->seal != GS_SEAL_NONE) {
-        omit_values(&violations);
+        gs_redact_violations(rules, &violations);
     }
     if (error == 0 && violations.count > 0) {
         violating->compensates = violating->compensates || rules->compensates;

@@ -44,6 +44,11 @@ struct gs_evaluator {
     uint64_t uses;
 };
 
+/* Sets `exists` and `rules` of the zeroed `cached` to the rules of the change's type as of its event. The caller closes
+ * its arena. Returns the errors of gs_past_rebuild. */
+int gs_rules_at_change(const struct gs_past *past, const struct gs_event_change *change,
+                       struct gs_cached_rules *cached);
+
 /* A violation record for a type with personal data has this text instead of details, which could quote personal
  * values. */
 #define GS_PERSONAL_DETAIL "details are not recorded for a personal type"

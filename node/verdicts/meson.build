@@ -11,6 +11,7 @@ verdicts_lib = static_library(
     'past_gains.c',
     'postponement.c',
     'progress.c',
+    'redaction.c',
     'repair.c',
     'survivors.c',
     'sweep.c',

@@ -4,6 +4,7 @@
 #include "node/history/locate.h"
 #include "node/history/rollback/rollback_plan.h"
 #include "node/verdicts/evaluate.h"
+#include "node/verdicts/redaction.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -131,12 +132,28 @@ static bool make_change(const struct ruling *ruling, const struct gs_rule_findin
     return name != NULL && document != NULL;
 }
 
+/* A schema that cannot be read counts as personal. */
+static const char *redact(const struct gs_past *past, const struct gs_event *event, const char *reason,
+                          struct gs_arena *arena) {
+    bool is_sealed = false;
+    bool is_personal = false;
+    for (const struct gs_event_change *it = event->changes; !is_personal && it < event->changes + event->change_count;
+         it++) {
+        if (it->seal != GS_SEAL_NONE) {
+            struct gs_cached_rules found = {};
+            is_sealed = true;
+            is_personal = gs_rules_at_change(past, it, &found) != 0 || (found.exists && found.rules.personal);
+            gs_arena_close(&found.arena);
+        }
+    }
+    return is_personal ? GS_PERSONAL_DETAIL : is_sealed ? gs_redact_reason(reason, arena) : reason;
+}
+
 struct gs_command *gs_violation_record_command(const struct gs_past *past, const struct gs_violating_event *violating,
                                                const struct gs_event *event, bool compensated, const char *reason,
                                                struct gs_write **ret_write, struct gs_write_change **ret_changes) {
-    for (uint32_t i = 0; reason != NULL && i < event->change_count; i++) {
-        reason = event->changes[i].seal != GS_SEAL_NONE ? GS_PERSONAL_DETAIL : reason;
-    }
+    struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
+    reason = reason != NULL ? redact(past, event, reason, &command->arena) : NULL;
     reason = violating->is_excess ? "too many other events are waiting for their compensation" : reason;
     const struct ruling ruling = {.past = past,
                                   .violating = violating,
@@ -144,10 +161,6 @@ struct gs_command *gs_violation_record_command(const struct gs_past *past, const
                                   .region = gs_past_region(past, &violating->event.origin),
                                   .done = compensated ? "compensated" : "flagged",
                                   .reason = reason};
-    struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
-    if (command == NULL) {
-        return NULL;
-    }
     struct gs_write *write = gs_arena_alloc(&command->arena, sizeof *write);
     struct gs_write_change *changes = gs_arena_alloc(&command->arena, sizeof *changes * 2 * event->change_count);
     struct gs_rule_finding finding;

@@ -29,7 +29,9 @@ def check_hidden(session: Session, step: Step) -> None:
     for method, path, body in requests:
         answer = session.regions.call(region, method, path.format(session.name(key)), body)
         expect_refusal(f"erased: {path}", answer.status, answer.json, ["erased"])
-    expect_status("erasure: progress", session.get(region, f"/state/{session.name(key)}/erase"), 200)
+    progress = session.get(region, f"/state/{session.name(key)}/erase")
+    expect_status("erasure: progress", progress, 200)
+    expect("erasure: events that it cannot remove", progress.json["unsealedEvents"], 0)
     kind = key.split("/")[0]
     listed = session.pages("erasures", region, f"/erasures?type={session.name(kind)}", "items")
     expect("erasures", sorted(map(session.key_of, listed)),

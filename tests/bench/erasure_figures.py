@@ -1,8 +1,8 @@
-"""What a `personal` type costs a write, and how long an erasure delays other clients.
+"""What sealing costs a write, and how long an erasure delays other clients.
 
 usage: erasure_figures.py GLOBALSTATE LOAD [--events N] [--player-events N] [--rounds N] [--seconds N] [--postgres]
 
-Writes: the load generator runs against two nodes in turn, whose schemas differ only in `personal`. The figures are
+Writes: the load generator runs against two nodes in turn, whose schemas differ only in `"personal":false`. The figures are
 medians of the node's CPU time per write, and of the throughput.
 
 Erasure: a log of N events is written in batches of 500, with one player's events spread evenly over them. That player

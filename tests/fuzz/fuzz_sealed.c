@@ -1,6 +1,7 @@
 /* Sealed events. A fuzzer cannot guess a hash, so this target signs the input: it is a part (a slot, a salt and the
- * contents) whose hash stands in a batch with one sealed change. A change that is accepted must be written and read as
- * the same delta. Whatever the part holds, a removal must leave a record that is accepted, as an erasure. */
+ * contents, or a joint part) whose hash stands in a batch with one sealed change. A change that is accepted must be
+ * written and read as the same delta. Whatever the part holds, a removal must leave a record that is accepted, as an
+ * erasure. */
 #include "tests/fuzz/fuzz.h"
 
 #include "gossip/sealed_impl.h"
@@ -20,12 +21,21 @@ static void write_record(struct gs_slice part, struct gs_buffer *out) {
     struct gs_buffer body = {0};
     struct gs_buffer batch = {0};
     gs_hash hash;
-    gs_part_hash(part, &hash);
+    struct gs_joint joint;
+    const bool is_joint = gs_joint_parse(part, &joint);
+    if (is_joint) {
+        gs_joint_hash(&joint, &hash);
+        event.flags = GS_EVENT_DESCRIBED;
+        event.idempotency.present = joint.request.length > 0;
+        event.has_detached = joint.data.length + joint.data_hash.length > 0;
+    } else {
+        gs_part_hash(part, &hash);
+    }
     gs_write_array(&body, 2);
     gs_write_array(&body, 1);
     gs_write_bin(&body, other, sizeof other);
     gs_write_array(&body, 1);
-    gs_event_encode_head(&event, 0, &hash, &body);
+    gs_event_encode_head(&event, 0, &hash, is_joint, &body);
     gs_event_encode_names(
         &(struct gs_event_change){.aggregate_type = event.event_type, .aggregate_id = event.event_type}, &body);
     gs_write_bin(&body, hash.bytes, sizeof hash.bytes);
@@ -56,9 +66,11 @@ static void require_written_the_same(const struct gs_event *event, struct gs_sli
     struct gs_batch_writer writer = {0};
     gs_batch_writer_begin(&writer, &event->changes[0].delta.origin, event->seq);
     FUZZ_REQUIRE(gs_batch_writer_add(&writer, event) == 0);
-    FUZZ_REQUIRE(writer.part.length == part.length);
-    FUZZ_REQUIRE(memcmp(writer.part.bytes + GS_PART_HEAD_SIZE, part.bytes + GS_PART_HEAD_SIZE,
-                        part.length - GS_PART_HEAD_SIZE) == 0);
+    /* The delta ends both kinds of parts, and a joint part whose data is erased is written as separate parts. */
+    const size_t length = gs_event_is_joint(event) ? event->changes[0].bytes : part.length - GS_PART_HEAD_SIZE;
+    FUZZ_REQUIRE(gs_event_is_joint(event) ? writer.part.length > length : writer.part.length == part.length);
+    FUZZ_REQUIRE(memcmp(writer.part.bytes + writer.part.length - length, part.bytes + part.length - length, length) ==
+                 0);
     gs_batch_writer_close(&writer);
 }
 

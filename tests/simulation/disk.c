@@ -127,7 +127,7 @@ void sim_disk_visit(struct sim_world *world, const struct sim_disk *disk, sim_ev
         struct gs_batch_head head;
         if (gs_record_parse(gs_slice_make(disk->records[i].bytes, disk->records[i].length), &record) != 0 ||
             gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0 ||
-            gs_batch_decode(&head, &arena, &events) != 0) {
+            gs_batch_decode(&head, &arena, &events) != 0 || gs_record_attach_sealed(&record, events, head.count) != 0) {
             sim_fail(world, "record %u of a disk does not decode", i);
         }
         for (uint32_t j = 0; events != NULL && j < head.count; j++) {

@@ -145,7 +145,7 @@ static void count_events(struct sim_world *world, const struct sim_node *node, u
         const struct sim_record *bytes = &node->disk.records[i];
         if (gs_record_parse(gs_slice_make(bytes->bytes, bytes->length), &record) != 0 ||
             gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0 ||
-            gs_batch_decode(&head, &arena, &events) != 0) {
+            gs_batch_decode(&head, &arena, &events) != 0 || gs_record_attach_sealed(&record, events, head.count) != 0) {
             sim_fail(world, "record %u of node %u does not decode", i, node->index);
         }
         for (uint32_t j = 0; !world->failed && j < head.count; j++) {

@@ -177,7 +177,7 @@ static void read_record(struct reading *reading, const struct sim_record *stored
     struct gs_record record;
     if (gs_record_parse(gs_slice_make(stored->bytes, stored->length), &record) != 0 ||
         gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0 ||
-        gs_batch_decode(&head, &arena, &events) != 0) {
+        gs_batch_decode(&head, &arena, &events) != 0 || gs_record_attach_sealed(&record, events, head.count) != 0) {
         sim_fail(reading->world, "homes: a record does not decode");
         return;
     }

@@ -188,10 +188,13 @@ void sim_node_start(struct sim_world *world, struct sim_node *node) {
 }
 
 /* `world` is NULL for a batch that was on the disk already. */
-static void count_versions(struct sim_world *world, struct sim_node *node, const struct gs_batch_head *head) {
+static void count_versions(struct sim_world *world, struct sim_node *node, const struct gs_record *record,
+                           const struct gs_batch_head *head) {
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
-    (void)gs_batch_decode(head, &arena, &events);
+    if (gs_batch_decode(head, &arena, &events) == 0) {
+        (void)gs_record_attach_sealed(record, events, head->count);
+    }
     for (uint32_t i = 0; events != NULL && i < head->count; i++) {
         if (world != NULL) {
             sim_items_stored(world, node, &events[i]);
@@ -218,7 +221,7 @@ void sim_node_disk_changed(struct sim_node *node) {
         const struct sim_record *bytes = &node->disk.records[i];
         if (gs_record_parse(gs_slice_make(bytes->bytes, bytes->length), &record) == 0 &&
             gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0) {
-            count_versions(NULL, node, &head);
+            count_versions(NULL, node, &record, &head);
         }
     }
     sim_disk_raise_heads(&node->disk, &node->held);
@@ -240,7 +243,7 @@ static void make_durable(struct sim_world *world, struct sim_node *node) {
         size_t length = (size_t)(reader.at - start);
         sim_disk_append(&node->disk, start, length, &head);
         sim_tell_stored(world, node, &head);
-        count_versions(world, node, &head);
+        count_versions(world, node, &record, &head);
         (void)gs_vector_set(&node->held, &node->disk.records[node->disk.count - 1].head);
         sim_clock_signed(world, node, &head);
         sim_check_identity(world, gs_slice_make(start, length));

@@ -1,4 +1,5 @@
 /* Sealed events: what the signed bytes reveal, which records a reader accepts, and what a removal leaves. */
+#include "gossip/joint.h"
 #include "gossip/sealed.h"
 #include "log_fixture.h"
 
@@ -91,6 +92,17 @@ static int set_up(void **state) {
         gs_removal_sign(&sample->region.keys, &sample->region.cluster, fixture_text("hero"), fixture_text("a"));
     *state = sample;
     return 0;
+}
+
+/* The same event with only its change of hero/a, which gets a joint part. */
+static int set_up_joint(void **state) {
+    const int error = set_up(state);
+    struct sample *sample = *state;
+    sample->event.flags = GS_EVENT_DESCRIBED;
+    sample->event.change_count = 1;
+    sample->record.length = 0;
+    sign(sample, &sample->record);
+    return error;
 }
 
 static int tear_down(void **state) {
@@ -257,6 +269,61 @@ static void sealed_changes_count_toward_the_size_of_an_event(void **state) {
     gs_buffer_close(&value);
 }
 
+static void a_joint_part_adds_one_salt(void **state) {
+    struct sample *sample = *state;
+    struct gs_buffer unsealed = {0};
+    assert_int_equal(receive(sample, slice_of(&sample->record)), 0);
+    const struct gs_event *event = &sample->events[0];
+    assert_false(contains(sample->head.signed_bytes, "RealName", 8));
+    assert_false(contains(sample->head.signed_bytes, request, sizeof request));
+    assert_memory_equal(event->changes[0].delta.changes[0].value.bytes, name, strlen(name));
+    assert_int_equal(gs_slice_compare(event->detached, fixture_text(data)), 0);
+    assert_memory_equal(event->idempotency.request, request, sizeof request);
+    sample->changes[0].seal = GS_SEAL_NONE;
+    sign(sample, &unsealed);
+    assert_in_range(sample->record.length - unsealed.length, GS_JOINT_SALT_SIZE, GS_JOINT_SALT_SIZE + 5);
+    gs_buffer_close(&unsealed);
+}
+
+static void a_joint_part_loses_its_data_and_then_everything(void **state) {
+    struct sample *sample = *state;
+    struct gs_buffer without_data = {0};
+    struct gs_buffer stripped = {0};
+    struct gs_record record;
+    bool changed = false;
+    const struct gs_strip what = {.events = (const bool[]){true}};
+    assert_int_equal(gs_record_parse(slice_of(&sample->record), &record), 0);
+    const uint8_t *salt = record.detached.bytes + 6; /* after the list's header, the index and two headers of bytes */
+    assert_memory_equal(salt - 2, "\xc4\x10", 2);
+    assert_int_equal(gs_record_strip(slice_of(&sample->record), &what, &without_data, &changed), 0);
+    assert_false(contains(slice_of(&without_data), "address", 7));
+    assert_false(contains(slice_of(&without_data), salt, GS_JOINT_SALT_SIZE));
+    assert_int_equal(receive(sample, slice_of(&without_data)), 0);
+    assert_memory_equal(sample->events[0].idempotency.request, request, sizeof request);
+    assert_true(gs_record_is_stripped_from(slice_of(&sample->record), slice_of(&without_data)));
+    assert_false(gs_record_is_stripped_from(slice_of(&without_data), slice_of(&sample->record)));
+    assert_int_equal(gs_record_strip(slice_of(&without_data), &what, &stripped, &changed), 0);
+    assert_false(changed);
+
+    assert_true(strip(slice_of(&without_data), &sample->removal, &stripped));
+    assert_false(contains(slice_of(&stripped), "RealName", 8));
+    assert_false(contains(slice_of(&stripped), request, sizeof request));
+    assert_int_equal(receive(sample, slice_of(&stripped)), 0);
+    assert_true(sample->events[0].has_detached && sample->events[0].changes[0].delta.erases);
+    assert_true(gs_record_is_stripped_from(slice_of(&sample->record), slice_of(&stripped)));
+    gs_buffer_close(&without_data);
+    gs_buffer_close(&stripped);
+}
+
+static void a_joint_part_must_not_be_missing(void **state) {
+    struct sample *sample = *state;
+    struct gs_record record;
+    assert_int_equal(gs_record_parse(slice_of(&sample->record), &record), 0);
+    sample->record.length -= record.detached.length;
+    gs_write_array(&sample->record, 0);
+    assert_int_equal(receive(sample, slice_of(&sample->record)), GS_ESIGNATURE);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_signed_bytes_hold_only_salted_hashes, set_up, tear_down),
@@ -266,6 +333,11 @@ int main(void) {
         cmocka_unit_test_setup_teardown(no_byte_of_a_part_or_proof_can_be_changed, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_data_of_an_actor_goes_without_the_changes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(sealed_changes_count_toward_the_size_of_an_event, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_joint_part_adds_one_salt, set_up_joint, tear_down),
+        cmocka_unit_test_setup_teardown(a_joint_part_loses_its_data_and_then_everything, set_up_joint, tear_down),
+        cmocka_unit_test_setup_teardown(a_joint_part_must_not_be_missing, set_up_joint, tear_down),
+        cmocka_unit_test_setup_teardown(no_byte_of_a_part_or_proof_can_be_changed, set_up_joint, tear_down),
+        cmocka_unit_test_setup_teardown(the_data_of_an_actor_goes_without_the_changes, set_up_joint, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 enum { AUTHORS = 3, LAST = 5000, DATA_BYTES = 20 };
-enum kind { DATA, PERSONAL, ERASED, BARE, ODD, KINDS };
+enum kind { DATA, PERSONAL, JOINT, ERASED, BARE, ODD, KINDS };
 
 static struct test_author authors[AUTHORS];
 static struct gs_segment rows;
@@ -53,6 +53,7 @@ static void make_record(uint32_t number, enum kind kind, struct gs_buffer *recor
                                    .event_type = gs_slice_make("bought", 6),
                                    .actor = gs_slice_make("ada", 3),
                                    .idempotency.present = kind != DATA,
+                                   .flags = kind == JOINT ? GS_EVENT_DESCRIBED : 0,
                                    .has_detached = true,
                                    .detached = gs_slice_make(data, sizeof data - 1),
                                    .change_count = 1,
@@ -136,6 +137,13 @@ static void test_hashes_are_not_stored(void **state) {
     }
     assert_int_equal(gs_segment_encode_records(&rows, LAST, &bytes), 0);
     assert_in_range(bytes.length / 200, GS_SIGNATURE_SIZE, GS_SIGNATURE_SIZE + 4 * 16 + 24);
+    gs_buffer_close(&bytes);
+    gs_segment_close(&rows);
+    for (uint32_t i = 0; i < 200; i++) { /* one salt, and the key and the request's hash */
+        add(i, i + 1, JOINT);
+    }
+    assert_int_equal(gs_segment_encode_records(&rows, LAST, &bytes), 0);
+    assert_in_range(bytes.length / 200, GS_SIGNATURE_SIZE, GS_SIGNATURE_SIZE + 3 * 16 + 8);
     gs_buffer_close(&bytes);
 }
 

@@ -4,10 +4,6 @@
 #include "node/core/rules/private.h"
 #include "node/core/rules/rules.h"
 
-bool gs_rules_have_personal_types(const struct gs_core *core) {
-    return core->rules->personal_count > 0;
-}
-
 struct gs_gains *gs_rules_gains(struct gs_core *core) {
     return &core->rules->gains;
 }

@@ -8,7 +8,6 @@
 struct gs_rulebook {
     struct gs_table types;      /* the rules, by type name */
     struct gs_scripts *scripts; /* the Lua runtime for checks; NULL until a schema has a check */
-    uint32_t personal_count;    /* the number of personal types */
     uint64_t check_steps;       /* the cost of all checks of local writes so far */
     bool has_rehearsed;         /* see gs_checks_set_rehearsed */
     struct gs_gains gains;

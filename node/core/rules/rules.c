@@ -134,6 +134,7 @@ static bool is_true(struct gs_slice value) {
 
 static int read_personal(struct gs_slice value, struct gs_rules *rules, struct gs_problem *problem) {
     rules->personal = is_true(value);
+    rules->is_unsealed = !rules->personal;
     return gs_value_kind(value) == GS_KIND_BOOL
                ? 0
                : gs_problem_set(problem, GS_EINVAL, "/personal", "must be true or false");
@@ -214,11 +215,6 @@ const struct gs_rules *gs_rules_find(const struct gs_core *core, struct gs_slice
     return page != NULL && page->readable ? &page->rules : NULL;
 }
 
-bool gs_rules_are_personal(const struct gs_core *core, struct gs_slice type) {
-    const struct page *page = (const struct page *)gs_table_find(&core->rules->types, type);
-    return page != NULL && page->rules.personal;
-}
-
 void gs_rules_visit_readable(const struct gs_core *core, gs_rules_reader_fn visit, void *context) {
     for (const struct gs_table_entry *it = gs_table_next(&core->rules->types, NULL); it != NULL;
          it = gs_table_next(&core->rules->types, it)) {
@@ -295,7 +291,6 @@ int gs_rules_load(const struct gs_aggregate *aggregate, struct gs_arena *arena, 
     struct gs_problem problem;
     int error = copy_document(aggregate, arena, &document);
     *ret_readable = document.length > 0 && gs_rules_read(document, arena, ret_rules, &problem) == 0;
-    ret_rules->personal = document.length > 0 && is_true(gs_map_get(document, "personal"));
     return error == 0 && *ret_readable ? inherit_names(aggregate, arena, ret_rules) : error;
 }
 
@@ -310,7 +305,6 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
         if (old->rules.schema.rename_count > 0) {
             gs_cells_invalidate_views(core);
         }
-        core->rules->personal_count -= old->rules.personal ? 1 : 0;
         gs_table_remove(&core->rules->types, &old->entry);
     }
     struct page *page = gs_aggregate_exists(cell->aggregate) ? calloc(1, sizeof *page) : NULL;
@@ -334,7 +328,6 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
         error = gs_check_compile(core, page->rules.check, &page->rules.script, &problem) == GS_ENOMEM ? GS_ENOMEM : 0;
     }
     error = error != 0 ? error : gs_table_insert(&core->rules->types, &page->entry);
-    core->rules->personal_count += error == 0 && page->rules.personal ? 1 : 0;
     if (error != 0) {
         free_page(core, page);
     }

@@ -37,8 +37,8 @@ struct gs_rules {
     uint32_t volatile_ttl_ms; /* 0: aggregates of the type are durable */
     bool at_home;             /* each aggregate has one owner region (node/core/home) */
     bool home_follows_player; /* only the requests of an aggregate's player move its home (node/core/home/loans.h) */
-    /* the values in the type's events are stored so that an erasure can remove them (write/personal.h) */
-    bool personal;
+    bool personal;            /* "personal" is true: violations are recorded without details */
+    bool is_unsealed;         /* "personal" is false: an erasure cannot remove values from the log (write/personal.h) */
     uint32_t public_s;        /* reads need no token, and may be cached for this many seconds; 0: not public */
     struct gs_access access;  /* what players may do */
     struct gs_slice check;    /* the text of a function in Lua, or empty */
@@ -62,8 +62,6 @@ int gs_rules_load(const struct gs_aggregate *aggregate, struct gs_arena *arena, 
 
 /* The rules of a type, or NULL. Borrowed until its schema changes. */
 const struct gs_rules *gs_rules_find(const struct gs_core *core, struct gs_slice type);
-/* True if the type's schema says "personal", even if this version cannot read the rest of it. */
-bool gs_rules_are_personal(const struct gs_core *core, struct gs_slice type);
 /* Calls `visit` for each type whose schema this version can read, in no order. */
 typedef void (*gs_rules_reader_fn)(void *context, struct gs_slice type, const struct gs_rules *rules);
 void gs_rules_visit_readable(const struct gs_core *core, gs_rules_reader_fn visit, void *context);
@@ -92,8 +90,6 @@ int gs_rules_refuse(const struct gs_violations *violations, struct gs_write_resu
 /* Runs GS_COMMAND_CONTRADICTIONS, which validates existing aggregates against a proposed schema. */
 int gs_contradictions_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
-/* True if any schema declares its type as personal. */
-bool gs_rules_have_personal_types(const struct gs_core *core);
 /* Returns the table of recent counter increases, against which `maxGain` rules are checked. */
 struct gs_gains *gs_rules_gains(struct gs_core *core);
 

@@ -162,9 +162,7 @@ static void choose_for_write(const struct gs_core *core, struct gs_command *comm
     if (first == write->change_count || (known == NULL && (new_id->is_chosen || command->request.write.replays_part))) {
         return;
     }
-    if (write->idempotency.has_salt) { /* for every type, because a later salting would destroy the seed */
-        write->idempotency = gs_personal_add_salt(&write->idempotency);
-    }
+    write->idempotency = gs_personal_add_salt(&write->idempotency); /* A later salting would destroy the seed. */
     if (known != NULL) {
         use_seed(write, &write->changes[first], known->request);
     } else {

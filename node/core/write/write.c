@@ -295,16 +295,12 @@ static int remember_answer(struct gs_core *core, const struct gs_write *write, i
         gs_write_str(&detached, "reason", 6);
         gs_write_str(&detached, reason.bytes, reason.length);
     }
-    /* The arguments of a call can be personal data, although it has no changes. */
-    const bool needs_salt =
-        write->change_count == 0 && write->idempotency.has_salt && gs_rules_have_personal_types(core);
     uint32_t number = guard != NULL ? number_op(write, guard) : UINT32_MAX;
     const struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_REQUEST_TYPE, strlen(GS_REQUEST_TYPE)),
                                            .aggregate_id = gs_idempotency_name_answer(error, number, name)};
     const struct gs_write record = {.event_type = gs_slice_make("gs.answered", 11),
                                     .actor = write->actor,
-                                    .idempotency = needs_salt ? gs_personal_add_salt(&write->idempotency)
-                                                              : gs_personal_idempotency(core, write),
+                                    .idempotency = write->idempotency,
                                     .detached = gs_slice_make(detached.bytes, detached.length),
                                     .internal = true,
                                     .change_count = 1,

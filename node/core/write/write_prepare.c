@@ -528,14 +528,13 @@ static int check_feature_level(const struct gs_core *core, const struct gs_write
                                            region);
 }
 
-static void fill_event(const struct gs_core *core, const struct gs_write *write, const struct gs_stamp *stamp,
-                       struct gs_event *event) {
+static void fill_event(const struct gs_write *write, const struct gs_stamp *stamp, struct gs_event *event) {
     *event = (struct gs_event){
         .seq = stamp->seq,
         .clock = stamp->clock,
         .event_type = write->event_type,
         .actor = write->actor,
-        .idempotency = gs_personal_idempotency(core, write),
+        .idempotency = gs_personal_add_salt(&write->idempotency),
         .has_detached = write->detached.length > 0,
         .detached = write->detached,
         .change_count = write->change_count,
@@ -694,7 +693,7 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
     if (scratch == NULL) {
         gs_write_add_purges(core, write, cells, changes, arena);
     }
-    fill_event(core, write, &stamp, &ret_prepared->event);
+    fill_event(write, &stamp, &ret_prepared->event);
     ret_prepared->event.changes = changes;
     ret_prepared->cells = cells;
     ret_prepared->has_changes = has_changes && !repeats_erasure(core, write);

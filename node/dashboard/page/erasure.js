@@ -81,22 +81,22 @@ async function readProgress(path, signal) {
   const parts = await Promise.all(reachable().map((index) => call("GET", path, undefined, { signal, shard: index }).catch(() => null)));
   return {
     ...progress, missing: reachable().filter((index) => !parts[index]),
-    status: parts.every((part) => part?.status === "completed") ? "completed" : "running",
-    eventsLeftOnDisk: Math.max(...parts.map((part) => part?.eventsLeftOnDisk ?? 0)),
+    status: ["running", "retained"].find((status) => parts.some((part) => (part?.status ?? "running") === status)) ?? "completed",
+    unsealedEvents: Math.max(...parts.map((part) => part?.unsealedEvents ?? 0)),
   };
 }
 
 /** @param {any} progress  of `readProgress` */
 const details = (progress) => [
   progress.erasedAt && h("p", null, `Erased${progress.erasedBy ? ` by ${progress.erasedBy}` : ""} at ${time(progress.erasedAt)}. Reason: `, h("bdi", null, progress.reason)),
-  h("p", { role: "status" }, progress.status === "completed" ? `The removal from disk is complete in ${progress.region}.` : `The removal from disk is running in ${progress.region}.`),
+  h("p", { role: "status" }, `The removal from disk is ${progress.status === "completed" ? "complete" : progress.status === "retained" ? "incomplete" : "running"} in ${progress.region}.`),
   progress.waitsFor && h("p", null, `It waits until ${progress.awaitedRegions.join(" or ") || "another region"} has `,
     progress.waitsFor === "snapshot" ? "loaded its snapshot." : "received the erasure."),
   progress.needsAllShards && (!shard.isRouter || progress.missing.length > 0) && h("p", { class: "warn" },
     shard.isRouter ? `The erasure is not confirmed by ${named(progress.missing)}.` : `This covers only shard ${shard.index}.`,
     " After a split, every shard needs the erasure. Run ", h("code", null, "globalstate erase"), " against the router."),
-  progress.status === "completed" && progress.eventsLeftOnDisk > 0 && h("p", { class: "warn" },
-    `The operations of ${count(progress.eventsLeftOnDisk, "event")} stay in the signed log until retention removes them, because the type was not personal when they were written.`)];
+  progress.unsealedEvents > 0 && h("p", { class: "warn" },
+    `The values of ${count(progress.unsealedEvents, "event")} stay in the signed log until retention removes them. They were written before release 0.9, or under "personal":false.`)];
 
 /** The page of an erased aggregate. @param {HTMLElement} root @param {AbortSignal} signal @param {Aggregate} aggregate */
 export async function erased(root, signal, { type, id }) {
@@ -106,11 +106,11 @@ export async function erased(root, signal, { type, id }) {
     h("section", { "aria-label": "Erasure", "data-key": "erasure" }, h("p", null, h("strong", null, "This aggregate was erased permanently.")), progress && details(progress)));
   draw(null);
   if (!mayErase({ type, id })) return;
-  let completed = false;
+  let finished = false;
   await every(POLL_MS, signal, async () => {
-    if (completed) return;
+    if (finished) return;
     const progress = await readProgress(`/state/${at(type, id)}/erase`, signal);
-    completed = progress.status === "completed";
+    finished = progress.status !== "running";
     draw(progress);
   });
 }

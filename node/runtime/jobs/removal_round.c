@@ -19,7 +19,7 @@ static int find_version(struct gs_history_reader *reader, struct gs_erased_state
     if (reader->methods->removed_version == NULL) {
         return 0;
     }
-    int error = reader->methods->removed_version(reader, marker.type, marker.id, &removed);
+    int error = reader->methods->removed_version(reader, marker.type, marker.id, &removed, &(bool){false});
     error = error != 0 ? error : reader->methods->state(reader, marker.type, marker.id, GS_SEQ_MAX, &kept);
     state->version = error == 0 && kept.version > removed ? kept.version : 0;
     gs_buffer_close(&kept.state);
@@ -156,8 +156,8 @@ static int empty_ledger(struct gs_removal_round *round, struct gs_store *store) 
 
 /* If retention or the erasure of an actor has changed a record in the meantime, the records are read again. */
 static int write_records(struct gs_removal_round *round, struct gs_store *store) {
-    int error =
-        store->methods->removal->rewrite_list(store, gs_slice_make(round->rewrites.bytes, round->rewrites.length));
+    int error = store->methods->removal->rewrite_list(
+        store, gs_slice_make(round->rewrites.bytes, round->rewrites.length), round->states, round->count);
     round->walk = error == 0 ? round->next_walk : round->walk;
     round->stage = error == GS_EBUSY ? GS_STAGE_WRITE : GS_STAGE_READ;
     return error == GS_ENOTFOUND || error == GS_EINVAL ? GS_EBUSY : error;
@@ -168,6 +168,7 @@ static int mark_complete(const struct gs_removal_round *round, struct gs_store *
     char ids[GS_ROUND_AGGREGATES][GS_ERASURE_ID_SIZE];
     for (uint32_t i = 0; i < round->count; i++) {
         markers[i] = gs_removal_marker(&round->states[i], ids[i]);
+        markers[i].is_unsealed = (round->walk.unsealed >> i & 1) != 0;
     }
     return store->methods->removal->mark(store, markers, round->count);
 }

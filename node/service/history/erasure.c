@@ -10,8 +10,6 @@
 #include "node/service/state/writing.h"
 
 #include "node/base/clock.h"
-#include "node/history/erased_events.h"
-#include "node/history/removal.h"
 #include "node/model/erasure.h"
 #include "node/model/ownership.h"
 
@@ -152,31 +150,37 @@ static void write_wait(const struct gs_command *command, struct gs_buffer *out) 
     }
 }
 
-/* A disk step. Completion is read first, so that a completed erasure never has a count from before it. */
-static int answer_progress(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_slice type = request->target.segments[1];
-    struct gs_slice id = request->target.segments[2];
+int gs_request_erasure_progress(const struct gs_request *request, struct gs_slice type, struct gs_slice id,
+                                struct gs_erasure_progress *ret_progress, struct gs_fault *fault) {
     const struct gs_erased_state state = {
         .type = type, .id = id, .is_foreign = gs_is_foreign(request->service->shard, type, id)};
-    char record_id[GS_ERASURE_ID_SIZE];
-    const struct gs_erased_state marker = gs_removal_marker(&state, record_id);
+    const int error = gs_erasure_progress_read(gs_gateway_history(request->service->gateway), &state, ret_progress);
+    return error != 0 ? gs_fault_set(fault, error) : 0;
+}
+
+/* A disk step. */
+static int answer_progress(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_look look = {0};
-    uint64_t left = 0;
-    bool complete = false;
+    struct gs_erasure_progress progress;
     int error = gs_look_open(request, &look, fault);
-    error = error != 0 ? error : gs_removal_is_complete(look.past.reader, marker.type, marker.id, &complete);
     gs_look_close(&look);
-    error = error != 0 ? error : gs_erased_count_events(gs_gateway_history(request->service->gateway), type, id, &left);
+    error = error != 0 ? error
+                       : gs_request_erasure_progress(request, request->target.segments[1], request->target.segments[2],
+                                                     &progress, fault);
     if (error != 0) {
-        return fault->problem.code != 0 ? error : gs_fault_set(fault, error);
+        return error;
     }
     error = begin_response(request, response, fault);
     gs_json_text(&response->body, "region", request->service->region);
-    gs_json_text(&response->body, "status", complete ? "completed" : "running");
-    if (!complete) {
+    gs_json_text(&response->body, "status", gs_erasure_progress_status(&progress));
+    if (!progress.is_finished) {
         write_wait(*(struct gs_command **)request->state, &response->body);
     }
-    gs_json_uint(&response->body, "eventsLeftOnDisk", left);
+    gs_json_uint(&response->body, "eventsLeftOnDisk", progress.events);
+    gs_json_uint(&response->body, "unsealedEvents", progress.unsealed_events);
+    if (progress.unsealed_events > 0) {
+        gs_json_text(&response->body, "detail", GS_UNSEALED_DETAIL);
+    }
     gs_json_end_object(&response->body);
     return error;
 }

@@ -1,7 +1,8 @@
-/* The 410 response for a request whose path names an erased aggregate. */
+/* The 410 response for a request whose path names an erased aggregate, and the progress of an erasure. */
 #ifndef GS_NODE_SERVICE_HISTORY_ERASURE_H
 #define GS_NODE_SERVICE_HISTORY_ERASURE_H
 
+#include "node/history/erasure_progress.h"
 #include "node/service/context.h"
 
 /* Returns GS_EERASED if the aggregate in the request's path is erased, and otherwise 0. A handler calls this when it
@@ -13,5 +14,15 @@ int gs_request_check_erased(const struct gs_request *request, struct gs_fault *f
  * skips the routes that perform or report an erasure. It also skips players, because a player who may not read the
  * aggregate must get 403. */
 int gs_route_check_erased(const struct gs_request *request, struct gs_fault *fault);
+
+/* Reads this region's progress with an erased aggregate. Call it in a disk step, after a gs_look_open has succeeded and
+ * its look is closed. Returns an error of gs_look_open. */
+int gs_request_erasure_progress(const struct gs_request *request, struct gs_slice type, struct gs_slice id,
+                                struct gs_erasure_progress *ret_progress, struct gs_fault *fault);
+
+/* The member `detail` of a response that counts unsealed events. */
+#define GS_UNSEALED_DETAIL                                                                                           \
+    "signed events from before release 0.9, or of a type with \"personal\":false, still hold values in the log and " \
+    "in its backups; only retention (GS_RETENTION) removes them"
 
 #endif

@@ -39,8 +39,8 @@
       without operations, `data` and `metadata`. Changes that those events made to other aggregates remain. A write that
       another region accepted concurrently has no effect on the aggregate.
 
-      Values that were written while the type's schema had `"personal":true` are also removed from disk. Other
-      operations stay in the signed log until `GS_RETENTION` removes them.
+      Each region then removes the values from its disk. Only the signed log keeps those of unsealed events, until
+      `GS_RETENTION` removes them. A `GET` of this route counts such events.
 
       The request needs neither the aggregate's home nor any other region to be reachable. It also succeeds if this
       region has no such aggregate, because another region may have written it. The request is idempotent, and a
@@ -127,7 +127,7 @@ ErasureProgress:
   type: object
   description: "`reason`, `erasedBy` and `erasedAt` are absent until the `gs.erase` event itself has arrived."
   additionalProperties: false
-  required: [aggregateType, aggregateId, region, status, eventsLeftOnDisk]
+  required: [aggregateType, aggregateId, region, status, eventsLeftOnDisk, unsealedEvents]
   properties:
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}
@@ -138,10 +138,10 @@ ErasureProgress:
     needsAllShards: *needsAllShards
     status:
       type: string
-      enum: [running, completed]
+      enum: [running, completed, retained]
       description: >-
-        `completed` when this region has removed from its disk everything that it can remove. The status returns to
-        `running` for a moment if a concurrent write arrives later.
+        `completed` when this region's disk has no value of the aggregate. The removal ends with `retained` instead if
+        `unsealedEvents` is not 0. The status returns to `running` for a moment if a concurrent write arrives later.
     waitsFor:
       type: string
       enum: [second_region, snapshot]
@@ -152,9 +152,14 @@ ErasureProgress:
     awaitedRegions: {type: array, description: "Present with `waitsFor`.", items: {$ref: "#/components/schemas/Region"}}
     eventsLeftOnDisk:
       allOf: [{$ref: "#/components/schemas/Count"}]
+      description: The number of events whose operations on the aggregate are still in this region's log.
+    unsealedEvents:
+      allOf: [{$ref: "#/components/schemas/Count"}]
       description: >-
-        The number of events whose operations on the aggregate are still in this region's log. After completion, these
-        are the events that were written while the type was not `personal`. Only retention removes them.
+        The number of those events that only retention removes, because their signed bytes hold the values. They were
+        written under `"personal":false`, or by a release before 0.9 without `"personal":true`. It is a lower bound if
+        retention keeps some of them for the sake of another type.
+    detail: {type: string, description: "Present if `unsealedEvents` is not 0, which it explains."}
 ErasureList:
   type: object
   additionalProperties: false

@@ -1,5 +1,6 @@
 #include "node/store/log/segment.h"
 
+#include "gossip/joint.h"
 #include "node/base/assertion.h"
 #include "node/store/compression.h"
 #include "node/store/index/version_list.h"
@@ -102,6 +103,11 @@ static void checksum_of(struct gs_slice bytes, uint64_t last, uint8_t ret_checks
 
 /* The hash that a batch has of an item beside it. False for the items whose whole hash is not in the batch. */
 static bool hash_item(struct gs_slice item, gs_hash *ret_hash) {
+    struct gs_joint joint;
+    if (gs_joint_parse(item, &joint)) {
+        gs_joint_hash(&joint, ret_hash);
+        return true;
+    }
     if (item.length < 2 || item.bytes[0] == PROOF_MARK || (item.bytes[0] == 0 && item.bytes[1] == REQUEST_SLOT)) {
         return false;
     }

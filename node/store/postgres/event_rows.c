@@ -1,3 +1,5 @@
+#include "gossip/sealed.h"
+#include "node/model/erasure.h"
 #include "node/store/index/projection.h"
 #include "node/store/index/published_ops.h"
 #include "node/store/postgres/copy.h"
@@ -216,6 +218,20 @@ uint64_t gs_pg_vector_seq(const struct gs_version_vector *vector, uint32_t origi
     return 0;
 }
 
+static bool is_erased(const struct gs_pg_slice *slice, const struct gs_event_change *change) {
+    char text[GS_ERASURE_ID_SIZE];
+    const int count = PQntuples(slice->erasures);
+    if (count == 0 || !gs_change_is_unsealed(change)) {
+        return false;
+    }
+    const struct gs_slice id = gs_erasure_id(change->aggregate_type, change->aggregate_id, text);
+    int row = 0;
+    while (row < count && gs_slice_compare(gs_pg_bytes(slice->erasures, row, 0), id) != 0) {
+        row++;
+    }
+    return row < count;
+}
+
 static int render_ops(struct gs_pg_slice *slice, const struct gs_pg_event *row, const struct gs_unindexed *entry) {
     struct gs_pg_projector *projector = slice->projector;
     projector->publishing =
@@ -236,6 +252,10 @@ static int render_ops(struct gs_pg_slice *slice, const struct gs_pg_event *row, 
                                                   .origins = projector->origins.list,
                                                   .unindexed = entry};
     slice->json[GS_PG_OPS].length = 0;
+    if (is_erased(slice, published.change)) {
+        gs_buffer_text(&slice->json[GS_PG_OPS], "[]");
+        return 0;
+    }
     return gs_published_ops_write(&published, &slice->json[GS_PG_OPS], &(enum gs_correction){0});
 }
 
@@ -321,6 +341,7 @@ void gs_pg_slice_close(struct gs_pg_slice *slice) {
         slice->reader->methods->close(slice->reader);
     }
     gs_arena_close(&slice->names);
+    PQclear(slice->erasures);
     struct gs_buffer *buffers[] = {&slice->new_origins,
                                    &slice->new_aggregates,
                                    &slice->events,

@@ -354,20 +354,22 @@ static int state(struct gs_history_reader *base, struct gs_slice type, struct gs
 /* The statement is not prepared with the others, because stores of earlier releases lack the column. Valid names need
  * no quoting. */
 static int removed_version(struct gs_history_reader *base, struct gs_slice type, struct gs_slice id,
-                           uint64_t *ret_version) {
-    char sql[2 * GS_ID_BYTES_MAX + 128];
+                           uint64_t *ret_version, bool *ret_is_unsealed) {
+    char sql[2 * GS_ID_BYTES_MAX + 192];
     PGresult *result = NULL;
     if (!gs_id_valid(type) || !gs_id_valid(id)) {
         *ret_version = 0;
+        *ret_is_unsealed = false;
         return 0;
     }
-    (void)snprintf(
-        sql, sizeof sql,
-        "SELECT coalesce(max(version), 0) FROM aggregate_states WHERE type = '%.*s' AND id = '%.*s' AND removed",
-        (int)type.length, (const char *)type.bytes, (int)id.length, (const char *)id.bytes);
+    (void)snprintf(sql, sizeof sql,
+                   "SELECT coalesce(max(version), 0), bool_and(removed) FROM aggregate_states WHERE type = '%.*s' AND "
+                   "id = '%.*s' AND removed IS NOT NULL",
+                   (int)type.length, (const char *)type.bytes, (int)id.length, (const char *)id.bytes);
     int error = shown(gs_pg_link_query(reader_of(base)->link, sql, &result));
     if (error == 0) {
         *ret_version = strtoull(PQgetvalue(result, 0, 0), NULL, 10);
+        *ret_is_unsealed = PQgetvalue(result, 0, 1)[0] == 'f';
     }
     PQclear(result);
     return error;

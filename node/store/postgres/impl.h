@@ -230,7 +230,9 @@ int gs_pg_each_row(struct gs_pg_link *link, const char *name, int (*row)(void *c
 
 /* postgres/rewrite.c */
 int gs_postgres_rewrite(struct gs_store *store, uint64_t position, struct gs_slice record);
-int gs_postgres_rewrite_list(struct gs_store *store, struct gs_slice rewrites);
+struct gs_erased_state;
+int gs_postgres_rewrite_list(struct gs_store *store, struct gs_slice rewrites, const struct gs_erased_state *states,
+                             uint32_t count);
 int gs_postgres_scrub(struct gs_store *store);
 /* postgres/state_sweep.c */
 extern const struct gs_state_sweep_methods gs_postgres_state_sweep;

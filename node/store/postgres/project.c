@@ -1,6 +1,8 @@
 #include "node/store/postgres/project.h"
 #include "node/store/failpoint.h"
 
+#include "gossip/sealed.h"
+#include "node/model/erasure.h"
 #include "node/store/commit_feed.h"
 #include "node/store/index/projection.h"
 #include "node/store/postgres/copy.h"
@@ -109,6 +111,7 @@ static int load_state(struct gs_pg_projector *projector) {
 /* The record of a row, decoded, with what travels beside its events. */
 struct decoded {
     struct gs_arena arena;
+    struct gs_record record;
     struct gs_batch_head head;
     struct gs_event *events;
 };
@@ -127,18 +130,22 @@ static void close_rows(struct rows *rows) {
     }
 }
 
-static int decode(const struct gs_log_row *row, struct decoded *ret_decoded) {
-    struct gs_record record;
-    int error = gs_record_parse(row->record, &record);
+/* Decodes only what is signed, which includes the names of the aggregates. */
+static int decode_batch(const struct gs_log_row *row, struct decoded *ret_decoded) {
+    struct gs_record *record = &ret_decoded->record;
+    int error = gs_record_parse(row->record, record);
     if (error == 0) {
-        error = gs_batch_read_head(record.batch.bytes, record.batch.length, &ret_decoded->head);
+        error = gs_batch_read_head(record->batch.bytes, record->batch.length, &ret_decoded->head);
     }
     if (error == 0) {
         error = gs_batch_decode(&ret_decoded->head, &ret_decoded->arena, &ret_decoded->events);
     }
-    if (error == 0) {
-        error = gs_record_attach(&record, ret_decoded->events, ret_decoded->head.count);
-    }
+    return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+}
+
+static int decode(const struct gs_log_row *row, struct decoded *ret_decoded) {
+    int error = decode_batch(row, ret_decoded);
+    error = error != 0 ? error : gs_record_attach(&ret_decoded->record, ret_decoded->events, ret_decoded->head.count);
     return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
 }
 
@@ -150,7 +157,7 @@ static int collect_names(const struct gs_pg_projector *projector, const struct r
     for (int i = 0; i < rows->count && error == 0; i++) {
         struct decoded decoded = {.events = NULL};
         const struct gs_log_row row = rows->items[i].row;
-        error = decode(&row, &decoded);
+        error = decode_batch(&row, &decoded);
         for (uint32_t j = 0; error == 0 && j < decoded.head.count; j++) {
             for (uint32_t k = 0; k < decoded.events[j].change_count; k++) {
                 const struct gs_event_change *change = &decoded.events[j].changes[k];
@@ -189,6 +196,35 @@ static int know_aggregates(struct gs_pg_slice *slice, const struct rows *rows) {
     }
     PQclear(found);
     gs_buffer_close(&types);
+    gs_buffer_close(&ids);
+    return error;
+}
+
+/* The signed log keeps the unsealed values of erased aggregates, which a rebuild must not copy into rows again. */
+static int know_erasures(struct gs_pg_slice *slice, const struct rows *rows) {
+    struct gs_buffer ids = {};
+    struct gs_pg_parameters parameters = {};
+    uint32_t count = 0;
+    int error = 0;
+    for (int i = 0; i < rows->count && error == 0; i++) {
+        struct decoded decoded = {};
+        error = decode_batch(&rows->items[i].row, &decoded);
+        for (uint32_t j = 0; error == 0 && j < decoded.head.count; j++) {
+            for (uint32_t k = 0; k < decoded.events[j].change_count; k++) {
+                const struct gs_event_change *change = &decoded.events[j].changes[k];
+                if (gs_change_is_unsealed(change) && !gs_erasure_is_forbidden(change->aggregate_type)) {
+                    char id[GS_ERASURE_ID_SIZE];
+                    gs_pg_put_text(&ids, gs_erasure_id(change->aggregate_type, change->aggregate_id, id));
+                    count++;
+                }
+            }
+        }
+        gs_arena_close(&decoded.arena);
+    }
+    error = error != 0 ? error : gs_pg_add_array(&parameters, &ids, count, GS_PG_OID_TEXT);
+    if (error == 0 && count > 0) {
+        error = gs_pg_link_run(&slice->projector->link, "known_erasures", &parameters, &slice->erasures);
+    }
     gs_buffer_close(&ids);
     return error;
 }
@@ -336,6 +372,9 @@ static int write_slice(struct gs_pg_slice *slice, const struct rows *rows, uint6
     error = error != 0 ? error : move_position(projector, last->position, last);
     error = error != 0 ? error : gs_pg_event_format(projector)->begin(projector);
     error = error != 0 ? error : know_aggregates(slice, rows);
+    if (error == 0 && rows->result != NULL) { /* A new commit for an erased aggregate repeats the removal. */
+        error = know_erasures(slice, rows);
+    }
     error = error != 0 ? error : project_rows(slice, rows, ret_position);
     error = error != 0 ? error : gs_pg_slice_send(slice);
     GS_FAILPOINT("project.commit");

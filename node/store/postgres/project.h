@@ -79,6 +79,7 @@ struct gs_pg_slice {
     struct gs_buffer added;
     struct gs_arena names;            /* also has the slice's index entries */
     struct gs_history_reader *reader; /* owned, or NULL until an event needs it; it uses the projector's link */
+    PGresult *erasures; /* owned, or NULL: the ids of the gs.erasure records for the slice's unsealed changes */
     /* The record under way. */
     const struct gs_batch_head *head;
     const struct gs_event *batch;

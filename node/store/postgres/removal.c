@@ -93,6 +93,7 @@ static int mark(struct gs_store *store, const struct gs_erased_state *states, ui
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         struct gs_pg_parameters parameters = {.count = 0};
         add_state(&parameters, &states[i]);
+        gs_pg_add_number(&parameters, states[i].is_unsealed);
         error = run(store, "mark_removed", &parameters, NULL);
     }
     return error;

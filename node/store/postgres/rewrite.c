@@ -4,6 +4,7 @@
 #include "node/store/log/rewrite.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
+#include "node/store/removal.h"
 
 #include <stdio.h>
 
@@ -15,6 +16,8 @@ enum column { POSITIONS, CHECKSUMS, RECORDS, NAMES, PLACES, COLUMNS };
 enum { PLACE_NUMBERS = 6 };
 
 struct rewriting {
+    const struct gs_erased_state *erased;
+    uint32_t erased_count;
     struct gs_buffer elements[COLUMNS];
     uint32_t record_count, row_count;
     struct gs_segment records; /* the same records, for the segments */
@@ -44,11 +47,21 @@ static void put_name(struct gs_buffer *out, const struct gs_event *event, const 
     gs_buffer_append(out, change->aggregate_id.bytes, change->aggregate_id.length);
 }
 
-/* Adds the rows of an event whose data or operations the record no longer has. */
+static bool is_erased(const struct rewriting *rewriting, const struct gs_event_change *change) {
+    for (uint32_t i = 0; !change->delta.erases && i < rewriting->erased_count; i++) {
+        if (gs_slice_compare(rewriting->erased[i].id, change->aggregate_id) == 0 &&
+            gs_slice_compare(rewriting->erased[i].type, change->aggregate_type) == 0) {
+            return true;
+        }
+    }
+    return change->seal == GS_SEAL_REMOVED;
+}
+
+/* Adds the rows of an event whose data or operations are erased. */
 static void add_rows(struct rewriting *rewriting, uint64_t position, uint32_t index, const struct gs_event *event) {
     const bool lacks_data = event->has_detached && event->detached.length == 0;
     for (uint32_t i = 0; i < event->change_count; i++) {
-        const bool lacks_ops = event->changes[i].seal == GS_SEAL_REMOVED;
+        const bool lacks_ops = is_erased(rewriting, &event->changes[i]);
         const uint64_t numbers[PLACE_NUMBERS] = {gs_hlc_ms(event->clock), position, index, i, lacks_data, lacks_ops};
         if (!lacks_data && !lacks_ops) {
             continue;
@@ -61,7 +74,7 @@ static void add_rows(struct rewriting *rewriting, uint64_t position, uint32_t in
     }
 }
 
-static int add_record(struct rewriting *rewriting, const struct gs_log_row *row) {
+static int add_record(struct rewriting *rewriting, const struct gs_log_row *row, bool is_changed) {
     struct gs_record record;
     struct gs_batch_head head;
     struct gs_arena arena = {0};
@@ -75,11 +88,14 @@ static int add_record(struct rewriting *rewriting, const struct gs_log_row *row)
         add_rows(rewriting, row->position, i, &events[i]);
     }
     gs_arena_close(&arena);
-    gs_log_row_checksum(row, checksum);
-    gs_pg_put_int8(&rewriting->elements[POSITIONS], row->position);
-    gs_pg_put_bytes(&rewriting->elements[CHECKSUMS], gs_slice_make(checksum, sizeof checksum));
-    gs_pg_put_bytes(&rewriting->elements[RECORDS], row->record);
-    rewriting->record_count++;
+    if (error == 0 && is_changed) {
+        gs_log_row_checksum(row, checksum);
+        gs_pg_put_int8(&rewriting->elements[POSITIONS], row->position);
+        gs_pg_put_bytes(&rewriting->elements[CHECKSUMS], gs_slice_make(checksum, sizeof checksum));
+        gs_pg_put_bytes(&rewriting->elements[RECORDS], row->record);
+        rewriting->record_count++;
+        error = gs_segment_add(&rewriting->records, row);
+    }
     return error == 0 || error == GS_ENOMEM ? error : GS_EINVAL;
 }
 
@@ -92,9 +108,9 @@ static int add_checked(struct gs_postgres *postgres, struct rewriting *rewriting
     int error = gs_pg_log_run(&postgres->link, "row_to_rewrite", &parameters, &result);
     error = error != 0 ? error : check_row(result, record, &row);
     if (error == 0) {
+        const bool is_changed = gs_slice_compare(row.record, record) != 0;
         row.record = record;
-        error = add_record(rewriting, &row);
-        error = error != 0 ? error : gs_segment_add(&rewriting->records, &row);
+        error = add_record(rewriting, &row, is_changed);
     }
     PQclear(result);
     return error;
@@ -138,8 +154,7 @@ static int end(struct gs_pg_link *link, int error) {
     return error != 0 ? error : ended;
 }
 
-static int rewrite_all(struct gs_postgres *postgres, struct gs_slice rewrites) {
-    struct rewriting rewriting = {.record_count = 0};
+static int rewrite_all(struct gs_postgres *postgres, struct gs_slice rewrites, struct rewriting rewriting) {
     struct gs_reader reader;
     gs_reader_init(&reader, rewrites.bytes, rewrites.length);
     reader.nodes_left = UINT32_MAX;
@@ -159,14 +174,15 @@ static int rewrite_all(struct gs_postgres *postgres, struct gs_slice rewrites) {
     return error;
 }
 
-int gs_postgres_rewrite_list(struct gs_store *store, struct gs_slice rewrites) {
+int gs_postgres_rewrite_list(struct gs_store *store, struct gs_slice rewrites, const struct gs_erased_state *states,
+                             uint32_t count) {
     struct gs_postgres *postgres = gs_postgres_of(store);
     if (postgres->failed) {
         return GS_EIO;
     }
     int error = gs_pg_connect(postgres, NULL);
     for (int attempt = 0; gs_pg_step_is_due(&postgres->link, attempt, &error); attempt++) {
-        error = rewrite_all(postgres, rewrites);
+        error = rewrite_all(postgres, rewrites, (struct rewriting){.erased = states, .erased_count = count});
     }
     return error == GS_ESTORE || error == GS_EIO ? gs_pg_trouble(postgres, GS_ESTORE) : error;
 }
@@ -174,8 +190,8 @@ int gs_postgres_rewrite_list(struct gs_store *store, struct gs_slice rewrites) {
 int gs_postgres_rewrite(struct gs_store *store, uint64_t position, struct gs_slice record) {
     struct gs_buffer list = {0};
     gs_store_rewrite_add(&list, position, record);
-    int error =
-        list.failed != 0 ? list.failed : gs_postgres_rewrite_list(store, gs_slice_make(list.bytes, list.length));
+    int error = list.failed != 0 ? list.failed
+                                 : gs_postgres_rewrite_list(store, gs_slice_make(list.bytes, list.length), NULL, 0);
     gs_buffer_close(&list);
     return error;
 }

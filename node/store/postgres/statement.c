@@ -91,7 +91,8 @@ const struct gs_pg_statement gs_pg_plain_statements[] = {
      "ORDER BY last LIMIT 1",
      GS_PG_WRITER},
     {"mark_removed",
-     "UPDATE aggregate_states SET removed = true WHERE type = $1::text AND id = $2::text AND version = $3::bigint "
+     "UPDATE aggregate_states SET removed = $4::bigint = 0 WHERE type = $1::text AND id = $2::text AND version = "
+     "$3::bigint "
      "RETURNING set_config('synchronous_commit', 'off', true)",
      GS_PG_WRITER},
 
@@ -225,6 +226,8 @@ const struct gs_pg_statement gs_pg_plain_statements[] = {
      "ORDER BY position LIMIT $2::bigint) AS next) AS fitting WHERE before = 0 OR before < $3::bigint ORDER BY "
      "position",
      GS_PG_PROJECTOR | GS_PG_WRITER},
+    {"known_erasures", "SELECT DISTINCT id FROM aggregate_states WHERE type = 'gs.erasure' AND id = ANY ($1::text[])",
+     GS_PG_PROJECTOR},
     {"know",
      "SELECT a.type, a.id, a.number, a.version, a.vector FROM (SELECT DISTINCT type, id FROM "
      "unnest($1::text[], $2::text[]) AS named(type, id)) AS wanted JOIN aggregates a ON a.type = wanted.type AND "

@@ -389,15 +389,16 @@ static int state(struct gs_history_reader *base, struct gs_slice type, struct gs
 
 /* The statement is not prepared with the others, because stores of earlier releases lack the column. */
 static int removed_version(struct gs_history_reader *base, struct gs_slice type, struct gs_slice id,
-                           uint64_t *ret_version) {
+                           uint64_t *ret_version, bool *ret_is_unsealed) {
     sqlite3_stmt *statement = NULL;
-    int result = sqlite3_prepare_v2(
-        reader_of(base)->db,
-        "SELECT coalesce(max(version), 0) FROM aggregate_states WHERE type = ?1 AND id = ?2 AND removed = 1", -1,
-        &statement, NULL);
+    int result = sqlite3_prepare_v2(reader_of(base)->db,
+                                    "SELECT coalesce(max(version), 0), min(removed) IS 0 FROM aggregate_states WHERE "
+                                    "type = ?1 AND id = ?2 AND removed IS NOT NULL",
+                                    -1, &statement, NULL);
     int error = step(statement, result == SQLITE_OK ? bind_names(statement, type, id) : result);
     if (error == 0) {
         *ret_version = (uint64_t)sqlite3_column_int64(statement, 0);
+        *ret_is_unsealed = sqlite3_column_int(statement, 1) != 0;
     }
     (void)sqlite3_finalize(statement); /* repeats the error of the step */
     return error;

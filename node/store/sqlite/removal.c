@@ -136,12 +136,15 @@ static int rewrite_records(struct gs_sqlite *sqlite, const void *context) {
     return result;
 }
 
-static int rewrite_list(struct gs_store *store, struct gs_slice rewrites) {
+/* No table of this engine has a copy of the operations. */
+static int rewrite_list(struct gs_store *store, struct gs_slice rewrites, const struct gs_erased_state *, uint32_t) {
     int rejected = 0;
     int error =
         write_step(gs_sqlite_of(store), rewrite_records, &(struct rewriting){.list = rewrites, .error = &rejected});
     return error != 0 ? error : rejected;
 }
+
+#define MARK(value) "UPDATE aggregate_states SET removed = " value " WHERE type = ?1 AND id = ?2 AND version = ?3"
 
 struct marking {
     const struct gs_erased_state *states;
@@ -152,9 +155,8 @@ static int mark_states(struct gs_sqlite *sqlite, const void *context) {
     const struct marking *marking = context;
     int result = SQLITE_OK;
     for (uint32_t i = 0; i < marking->count && result == SQLITE_OK; i++) {
-        result = gs_sqlite_run_on_state(
-            sqlite->db, "UPDATE aggregate_states SET removed = 1 WHERE type = ?1 AND id = ?2 AND version = ?3",
-            &marking->states[i]);
+        result = gs_sqlite_run_on_state(sqlite->db, marking->states[i].is_unsealed ? MARK("0") : MARK("1"),
+                                        &marking->states[i]);
     }
     return result;
 }

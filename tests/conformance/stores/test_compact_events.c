@@ -307,7 +307,8 @@ static void erase(struct pair *pair, uint32_t aggregate) {
         struct gs_store *store = pair->fixtures[i]->store;
         struct erasing erasing = {.strip = {.find = find_removal, .context = &removal}};
         assert_int_equal(store->methods->replay(store, strip, &erasing), 0);
-        if (gs_postgres_rewrite_list(store, gs_slice_make(erasing.rewrites.bytes, erasing.rewrites.length)) != 0) {
+        if (gs_postgres_rewrite_list(store, gs_slice_make(erasing.rewrites.bytes, erasing.rewrites.length), NULL, 0) !=
+            0) {
             fail_msg("%s", store->trouble);
         }
         gs_buffer_close(&erasing.rewrites);

@@ -155,7 +155,8 @@ class Erasure(unittest.TestCase):
 
     def test_values_that_stay_on_disk_are_hidden_after_a_restart(self):
         with Cluster(PROGRAM, (EU,), GS_L1_BYTES="1048576") as cluster:
-            for hero in (EARLY, GONE, STAYS):  # the type is not personal
+            self.ok(cluster[EU], "PUT", "/schema/hero", {"personal": False})
+            for hero in (EARLY, GONE, STAYS):
                 self.post(cluster[EU], transaction(change("guild/" + OWN, increment("/size")),
                                                    change("hero/" + hero, assign("/name", mark(hero)))))
             self.erase(cluster[EU], EARLY)
@@ -164,12 +165,12 @@ class Erasure(unittest.TestCase):
             self.assertEqual(self.shown(node), {GONE, STAYS})
             self.erase(node, GONE)
             path = f"/state/hero/{GONE}/erase"
-            wait_for("the removal ends", lambda: self.ok(node, "GET", path)["status"] == "completed", PATIENCE)
+            wait_for("the removal ends", lambda: self.ok(node, "GET", path)["status"] != "running", PATIENCE)
             node.stop()
             node.start()
             self.assertEqual(self.shown(node), {STAYS})
             progress = self.ok(node, "GET", path)
-            self.assertEqual((progress["status"], progress["eventsLeftOnDisk"]), ("completed", 1))
+            self.assertEqual((progress["status"], progress["eventsLeftOnDisk"]), ("retained", 1))
 
     def test_the_commands_cover_all_shards(self):
         with Cluster(PROGRAM, (EU,)) as cluster:

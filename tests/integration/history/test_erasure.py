@@ -1,5 +1,5 @@
-"""Export and erasure of one aggregate, as the API of three regions shows them. The values of a type that is not
-`personal` stay on disk, so every route has to hide them.
+"""Export and erasure of one aggregate, as the API of three regions shows them. The values of a type with
+`"personal":false` stay on disk, so every route has to hide them.
 
 usage: test_erasure.py GLOBALSTATE
 """
@@ -8,9 +8,12 @@ import os
 import shutil
 import sys
 import unittest
+from pathlib import Path
+from unittest.mock import ANY
 
-from support.builders import assign, change
+from support.builders import assign, change, increment
 from support.cluster import REGIONS, Cluster, wait_for
+from support.compression import file_contents
 from support.forwarder import Network
 from support.http_client import token
 from support.websocket import WebSocket
@@ -19,7 +22,8 @@ PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
 MARK = "Marked"
 ADA = "/state/hero/ada"
-SCHEMA = {"fields": {"/name": {"type": "register", "index": True}, "/titles": {"type": "map", "maxSize": 1}}}
+SCHEMA = {"personal": False,
+          "fields": {"/name": {"type": "register", "index": True}, "/titles": {"type": "map", "maxSize": 1}}}
 
 
 class Erasure(unittest.TestCase):
@@ -44,7 +48,7 @@ class Erasure(unittest.TestCase):
     def progress(self, node, path=ADA):
         def completed():
             answer = node.call("GET", path + "/erase")
-            return answer.status == 200 and answer.json["status"] == "completed" and answer.json
+            return answer.status == 200 and answer.json["status"] != "running" and answer.json
         return wait_for("the removal is complete", completed)
 
     def play(self, schema=SCHEMA):
@@ -144,8 +148,8 @@ class Erasure(unittest.TestCase):
         for node in self.cluster:
             self.assert_hidden(node)
             self.assertEqual(self.ok(node, "GET", "/erasures"), {"items": [decision], "next": None})
-            self.assertEqual(self.progress(node),
-                             {**decision, "region": node.region, "status": "completed", "eventsLeftOnDisk": 5})
+            self.assertEqual(self.progress(node), {**decision, "region": node.region, "status": "retained",
+                                                   "eventsLeftOnDisk": 5, "unsealedEvents": 5, "detail": ANY})
         self.ok(self.us, "PUT", "/subscriptions/later", {"from": "start"})
         taken = self.ok(self.us, "POST", "/subscriptions/later/take", {"waitMs": 10000})
         self.assertIn('"erased": true', json.dumps(taken))
@@ -164,6 +168,28 @@ class Erasure(unittest.TestCase):
                             "names[#names + 1] = name end if #names > 1 then return names[1] end end"})
         self.assertNotIn(MARK, json.dumps(self.ok(self.eu, "GET", "/violations")))
 
+    def test_a_violation_keeps_its_details_but_no_text_of_the_aggregate(self):
+        self.ok(self.eu, "PUT", "/schema/hero", {
+            "fields": {"/mail": {"type": "register", "immutable": True},
+                       "/bag/*": {"type": "counter", "max": 3}},
+            "check": "function check(_, after) if (after.bag or {}).sword == 4 then "
+                     "return after.mail .. ' owns ' .. after.bag.sword .. ' swords' end end"})
+        self.cluster.wait_converged()
+        self.network.cut_all()
+        for node in (self.eu, self.us):
+            self.write(node, assign("/mail", f"{MARK}@{MARK}{node.region[:2]}"),
+                       *(increment("/bag/" + key, 2) for key in ("sword", MARK + "@key")))
+        self.network.heal()
+        found, = wait_for("the violation", lambda: self.ok(self.eu, "GET", "/violations")["items"], 60)
+        self.assertEqual(sorted((each["rule"], each.get("path", ""), each["detail"]) for each in found["violations"]),
+                         [("check", "", "…@… owns 4 swords"), ("immutable", "/mail", 'is immutable and must remain "…@…"'),
+                          ("max", "/bag", "is 4; the maximum is 3"), ("max", "/bag/sword", "is 4; the maximum is 3")])
+        self.erase(self.eu)
+        for node in self.cluster:
+            self.assertEqual(self.progress(node)["status"], "completed")
+            for file in Path(node.directory).rglob("globalstate.db*"):
+                self.assertNotIn(MARK.encode(), file_contents(str(file)), file)
+
     def test_a_region_that_loads_a_snapshot(self):
         for _ in range(20):
             self.ok(self.eu, "POST", "/events", {"events": [
@@ -179,7 +205,7 @@ class Erasure(unittest.TestCase):
         for method, path in (("GET", ADA), ("GET", "/events/hero/ada"), ("DELETE", ADA)):
             self.assertEqual(self.ap.call(method, path).status, 410)
         self.assertEqual(self.progress(self.ap),
-                         {**decision, "region": AP, "status": "completed", "eventsLeftOnDisk": 0})
+                         {**decision, "region": AP, "status": "completed", "eventsLeftOnDisk": 0, "unsealedEvents": 0})
 
     def test_listeners(self):
         def until_deleted(socket):

@@ -56,7 +56,7 @@ class Case(unittest.TestCase):
 
 class Samples(Case):
     def play(self):
-        put_schema(self.node, "hero", {"personal": True})
+        put_schema(self.node, "hero", {})
         for number in range(12):
             mail = f"p{number}{MAIL}"
             self.call("POST", "/events", {"aggregateType": "hero", "aggregateId": f"p{number}", "eventType": "joined",

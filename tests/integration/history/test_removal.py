@@ -1,4 +1,4 @@
-"""After an erasure, no file, table or Redis key of any region holds the values of a `personal` type.
+"""After an erasure, no file, table or Redis key of any region holds the aggregate's values.
 
 The tests write marked texts, erase, wait until a region reports `completed`, and then search all of its bytes. Each
 search also finds the marks of a player who was not erased, which shows that it reads the right places.
@@ -8,6 +8,7 @@ usage: test_removal.py GLOBALSTATE GLOBALSTATE_WITH_FAILPOINTS [TEST...]
 The class Release08 builds that release below the folder RELEASES_BUILD.
 """
 import base64
+import ctypes.util
 import hashlib
 import os
 import random
@@ -39,14 +40,16 @@ def marks_in_redis(redis):
 
 
 class Case(unittest.TestCase):
+    SCHEMA = {"fields": {"/name": {"type": "register"}}}
+
     def post(self, node, body, headers=None):
         response = node.call("POST", "/events", body, headers)
         self.assertEqual(response.status, 201, response)
         return response
 
     def declare(self, cluster):
-        wait_for("the schema is accepted", lambda: cluster[EU].call("PUT", "/schema/hero", {
-            "personal": True, "fields": {"/name": {"type": "register"}}}).status in (200, 201), PATIENCE)
+        wait_for("the schema is accepted",
+                 lambda: cluster[EU].call("PUT", "/schema/hero", self.SCHEMA).status in (200, 201), PATIENCE)
         cluster.wait_converged(PATIENCE)
 
     def fill(self, node, count=300):
@@ -305,6 +308,8 @@ class Regions(Case):
 
 
 class Release08(Case):
+    SCHEMA = {**Case.SCHEMA, "personal": True}
+
     def test_logs_that_the_release_has_set_aside_are_erased_and_reported(self):
         old = str(BY_VERSION["0.8.0"].program(Path(os.environ["RELEASES_BUILD"])))
         with Postgres() as server, Cluster(old, start=False, **SHORT_RETENTION) as cluster:
@@ -444,10 +449,15 @@ class OneRegion(Case):
     def test_idempotency_keys_work_and_their_request_hash_is_salted(self):
         body = {"aggregateId": "a", "aggregateType": "TYPE", "eventType": "t"}
 
-        def has_unsalted_hash(node, kind):
+        def has_hash(node, kind, key=None):
             texts = [text for pair in {**body, "aggregateType": kind}.items() for text in pair]
             value = b"\x83" + b"".join(bytes([0xA0 + len(text)]) + text.encode() for text in texts)
             digest = hashlib.blake2b(value + b"\0", digest_size=16, person=b"gs-request-v1").digest()
+            if key:
+                salt = ctypes.create_string_buffer(16)
+                ctypes.CDLL(ctypes.util.find_library("sodium")).crypto_shorthash_siphashx24(
+                    salt, key.encode(), ctypes.c_ulonglong(len(key)), bytes(16))
+                digest = hashlib.blake2b(salt.raw + b"\0" + digest, digest_size=16, person=b"gs-request-v2").digest()
             data = os.path.join(node.directory, "data")
             for name in ("globalstate.db-wal", "globalstate.db"):
                 with open(os.path.join(data, name), "rb") as file:
@@ -464,7 +474,7 @@ class OneRegion(Case):
             create = ("POST", "/state/hero", {"state": {"name": "new"}}, {"Idempotency-Key": "create"})
             created = eu.call(*create)
             eu.kill()
-            self.assertEqual([has_unsalted_hash(eu, kind) for kind in first], [False, True])
+            self.assertEqual([(has_hash(eu, kind), has_hash(eu, kind, kind)) for kind in first], [(False, True)] * 2)
             eu.start()
             again = eu.call("POST", "/events", {**body, "aggregateType": "hero"}, {"Idempotency-Key": "hero"})
             self.assertEqual(again.json["eventId"], first["hero"].json["eventId"])
@@ -473,16 +483,15 @@ class OneRegion(Case):
             self.assertEqual(again.json["eventId"], early.json["eventId"])
             self.assertEqual(eu.call("POST", "/events", named("a"), {"Idempotency-Key": "hero"}).status, 409)
 
-    def test_events_from_before_the_schema_stay_and_are_counted(self):
+    def test_events_from_before_the_schema_are_removed_too(self):
         with Cluster(PROGRAM, regions=(EU,)) as cluster:
             eu = cluster[EU]
             self.post(eu, named("gone", ops=[{"op": "set", "path": "/name", "value": mark("before")}]))
             self.declare(cluster)
             self.fill(eu, 100)
             self.erase(eu)
-            wait_for("completed", lambda: self.status(eu).get("status") == "completed", PATIENCE)
-            self.assertEqual(self.status(eu)["eventsLeftOnDisk"], 1)
-            self.assertEqual(set(marks_in_files(eu)), {"before", "stays"})
+            self.wait_completed(eu)
+            self.assertEqual(set(marks_in_files(eu)), {"stays"})
 
 
 if __name__ == "__main__":
