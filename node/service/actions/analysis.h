@@ -1,4 +1,4 @@
-/* Refuses new code that has one of the errors for which `schema apply` stops. Stored code is never analyzed.
+/* Rejects new code that has one of the errors for which `schema apply` stops. Stored code is never analyzed.
  *
  * The analysis runs as a disk step, so it never blocks an event loop or the core. */
 #ifndef GS_NODE_SERVICE_ACTIONS_ANALYSIS_H

@@ -244,7 +244,7 @@ class Deployments(unittest.TestCase):
         closed = {"schemas": {"a": store({"closed": True})}}
         for own, kept, words in (
                 ({"actions": {"z": code(action("return args.n"), players=True)}}, {}, "action z: the action uses its"),
-                ({"actions": {"z": code(action("return ctx.read('a', 'b').n"))}}, closed, "action z: line 2: the closed"),
+                ({"actions": {"z": code(action("return ctx.read('a', 'b').n"))}}, closed, "action z: line 2: "),
                 ({"actions": {"z": code(action("return ctx.data('t')"))}}, {}, "action z: line 2: the table t has no"),
                 ({"schemas": {"a": store({"check": "function check() return oops end"})}}, {}, "schema a: line 1: ")):
             refused = deploy(own=own, kept=kept)

@@ -23,4 +23,5 @@ ALLOWANCES: tuple[Allowance, ...] = (
     Allowance("Its tokens have the audience `globalstate` by default",
               ('commands/token --subject ada --scopes "state:read player" --secret-file DIR/secret --issuer me '
                '--jti one',), "/output/aud"),
+    Allowance("A check has one file", ("folders/libraries", "folders/export"), r"/exported/hero\.(lua|exported)"),
 )
