@@ -27,7 +27,11 @@ struct known_columns {
 struct catalog {
     const struct gs_schema_folder *folder;
     struct known_columns *known;
-    struct gs_rules rules[]; /* for each file; zeroed unless it is a valid type */
+    uint32_t count;
+    struct {
+        const char *name;
+        struct gs_rules rules; /* zeroed unless the schema is valid */
+    } types[];
 };
 
 /* Compares the first `depth` names. A computed name matches a declared one only if it `may_be_any`. */
@@ -63,12 +67,12 @@ static bool allows(const struct gs_schema *schema, const struct gs_path *path) {
     return is_allowed;
 }
 
-/* A type without a file has the zeroed rules. */
+/* A type without a schema has the zeroed rules. */
 static const struct gs_rules *find_rules(const struct catalog *catalog, struct gs_slice type) {
     static const struct gs_rules none = {0};
-    for (uint32_t i = 0; i < catalog->folder->count && catalog->folder->files[i].kind == GS_FILE_TYPE; i++) {
-        if (gs_slice_is(type, catalog->folder->files[i].name)) {
-            return &catalog->rules[i];
+    for (uint32_t i = 0; i < catalog->count; i++) {
+        if (gs_slice_is(type, catalog->types[i].name)) {
+            return &catalog->types[i].rules;
         }
     }
     return &none;
@@ -245,9 +249,10 @@ static uint32_t count_sequence(const void *context, struct gs_slice name) {
     return find_column(context, name, &(struct gs_path){.depth = 1, .names = &id}).sequence;
 }
 
-int gs_schema_catalog_make(const struct gs_schema_folder *folder, struct gs_arena *arena,
-                           struct gs_lint_catalog *ret_catalog) {
-    struct catalog *catalog = gs_arena_alloc(arena, sizeof *catalog + (folder->count * sizeof *catalog->rules));
+int gs_schema_catalog_make(const struct gs_schema_folder *folder, const struct gs_schema_folder *kept,
+                           struct gs_arena *arena, struct gs_lint_catalog *ret_catalog) {
+    const uint32_t count = folder->count + (kept != NULL ? kept->count : 0);
+    struct catalog *catalog = gs_arena_alloc(arena, sizeof *catalog + (count * sizeof *catalog->types));
     struct known_columns *known = gs_arena_alloc(arena, sizeof *known);
     if (catalog == NULL || known == NULL) {
         return GS_ENOMEM;
@@ -255,15 +260,15 @@ int gs_schema_catalog_make(const struct gs_schema_folder *folder, struct gs_aren
     known->count = 0;
     catalog->known = known;
     catalog->folder = folder;
-    for (uint32_t i = 0; i < folder->count; i++) {
-        const struct gs_schema_file *file = &folder->files[i];
+    catalog->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct gs_schema_file *file = i < folder->count ? &folder->files[i] : &kept->files[i - folder->count];
         struct gs_problem problem = {0};
         struct gs_rules rules = {0};
-        const bool is_type = file->kind == GS_FILE_TYPE && file->error == NULL;
-        const int error = is_type ? gs_rules_read(file->definition, arena, &rules, &problem) : 0;
-        catalog->rules[i] = error == 0 ? rules : (struct gs_rules){0};
-        if (error == GS_ENOMEM) {
-            return GS_ENOMEM;
+        if (file->kind == GS_FILE_TYPE) {
+            const bool is_valid = file->error == NULL && gs_rules_read(file->definition, arena, &rules, &problem) == 0;
+            catalog->types[catalog->count].name = file->name;
+            catalog->types[catalog->count++].rules = is_valid ? rules : (struct gs_rules){0};
         }
     }
     *ret_catalog = (struct gs_lint_catalog){lacks_field,    lacks_column,   lacks_row,   type_of_field,

@@ -315,7 +315,8 @@ static int lint_file(struct linter *linter, const struct gs_schema_file *file) {
 static int lint_folder(struct linter *linter) {
     struct gs_analysis *request = linter->request;
     int error = gs_scripts_open(NULL, &linter->scripts);
-    error = error != 0 ? error : gs_schema_catalog_make(linter->folder, &linter->cache.arena, &linter->catalog);
+    error = error != 0 ? error
+                       : gs_schema_catalog_make(linter->folder, linter->kept, &linter->cache.arena, &linter->catalog);
     if (error == 0 && request != NULL) {
         gs_scripts_set_clock(linter->scripts, gs_busy_us);
     }

@@ -771,6 +771,7 @@ int gs_script_lint(struct gs_scripts *scripts, struct gs_lint *lint, struct gs_a
                     ? gs_script_compile_action(scripts, lint->source, lint->libraries, true, &script, NULL, NULL)
                     : gs_script_compile(scripts, lint->source, &script, NULL);
     if (error != 0) {
+        lint->accepts_arguments = true; /* It is unknown which ones the code tests. */
         return error == GS_ENOMEM ? error : 0;
     }
     struct gs_facts facts = {

@@ -497,6 +497,7 @@ class Traps(Case):
         self.apply({"base.json": CATALOG["base.json"]})
         self.assertEqual(self.call("PUT", "/actions/a", definition).status, 200)
         self.assertEqual(self.call("PUT", "/actions/b", definition).status, 400)
+        self.assertIn("no field /gems", self.apply({"actions/b.lua": definition["source"]}, "--dry-run", status=1)[-1])
         self.apply({"actions/a.lua": RUN})
         self.schema("rollback")
         self.assertEqual(self.call("POST", "/actions/a", {}).json["result"], 7)

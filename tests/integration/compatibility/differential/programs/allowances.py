@@ -23,5 +23,6 @@ ALLOWANCES: tuple[Allowance, ...] = (
     Allowance("Its tokens have the audience `globalstate` by default",
               ('commands/token --subject ada --scopes "state:read player" --secret-file DIR/secret --issuer me '
                '--jti one',), "/output/aud"),
-    Allowance("A check has one file", ("folders/libraries", "folders/export"), r"/exported/hero\.(lua|exported)"),
+    Allowance("A check has one file", ("folders/libraries", "folders/export", "folders/example_market"),
+              r"/exported/(hero|guild)\.(lua|exported)"),
 )
