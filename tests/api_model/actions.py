@@ -63,6 +63,22 @@ def deploy(regions: Regions, region: str, source: str) -> None:
     regions.synchronise()
 
 
+def repeats_removal(ops: list[dict[str, Any]]) -> bool:
+    """Whether a field or an element is removed again, although no operation in between has concerned it."""
+    removed: set[tuple[str, str]] = set()  # a path with a slash, and an element, which is empty for a field
+    for op in (op for op in ops if op["op"] not in ("require", "expire")):
+        path = op["path"] + "/"
+        element = "" if op["op"] == "unset" else json.dumps(op.get("id", op.get("member", op.get("value"))))
+        removes = op["op"] in ("unset", "remove") or op["op"] == "delete" and "id" in op
+        if removes and (path, element) in removed:
+            return True
+        removed = {(old, name) for old, name in removed
+                   if not (op["op"] in ("set", "unset") and old.startswith(path))
+                   and not (op["op"] != "unset" and path.startswith(old) and name in ("", element))}
+        removed |= {(path, element)} if removes else set()
+    return False
+
+
 class Call(Write):
     def __init__(self, session: Session, step: Step) -> None:
         super().__init__(session, step)
@@ -82,6 +98,8 @@ class Call(Write):
         prediction = super().predict(index)
         if any(self.world.schema(key).ttl for key in self.keys):
             prediction.refusals.add("volatile_type")
+        if not prediction.is_applied and any(map(repeats_removal, self.events[index].values())):
+            prediction.refusals.add("rule_failed")
         editor = prediction.editors.get(self.first)
         if self.timer and not (editor and editor.schema.has_homes and editor.view.exists):
             raise Skip("a timer needs an aggregate with a home")

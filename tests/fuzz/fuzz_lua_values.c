@@ -24,15 +24,13 @@ static const char BUILD[] =
     "local function valid(v, depth)\n"
     "  if type(v) == 'string' then return utf8.len(v) end\n"
     "  if type(v) ~= 'table' then return v ~= 1 / 0 and v ~= type end\n"
-    "  local count, names = 0, 0\n"
     "  if depth == 16 then return false end\n"
     "  for key, member in pairs(v) do\n"
-    "    count = count + 1\n"
-    "    if type(key) == 'string' and utf8.len(key) and not key:find('\\0', 1, true) then names = names + 1\n"
-    "    elseif key ~= count then return false end\n"
+    "    local is_name = type(key) == 'string' and utf8.len(key) and not key:find('\\0', 1, true)\n"
+    "    if not is_name and not (type(key) == 'number' and math.type(key) == 'integer') then return false end\n"
     "    if not valid(member, depth + 1) then return false end\n"
     "  end\n"
-    "  return names == 0 or names == count\n"
+    "  return true\n"
     "end\n"
     "local function compare(a, b)\n"
     "  if type(a) ~= 'table' then return assert(a == b and math.type(a) == math.type(b)) end\n"
@@ -57,7 +55,7 @@ static struct gs_script *compile(const char *source) {
     static struct gs_scripts *scripts;
     struct gs_script *script = NULL;
     FUZZ_REQUIRE(scripts != NULL || gs_scripts_open(NULL, &scripts) == 0);
-    FUZZ_REQUIRE(gs_script_compile_action(scripts, gs_slice_make(source, strlen(source)), (struct gs_slice){0}, false,
+    FUZZ_REQUIRE(gs_script_compile_action(scripts, gs_slice_make(source, strlen(source)), (struct gs_slice){0}, true,
                                           &script, NULL, NULL) == 0);
     return script;
 }

@@ -187,7 +187,8 @@ class OneNode(Case):
         self.result("ctx.change('big', 'b', {set('/map/k1', ctx.read('big', 'b').map.k7), set('/n', 2)})")
         self.assert_fails("ctx.delete('big', 'b')", "too_large")
         self.assert_fails("ctx.change('big', 'b', {{op = 'unset', path = '/map'}})", "too_large")
-        self.assert_fails("for i = 1, 50 do ctx.entries('big', 'b', '/map', {from = 9000, limit = 100}) end", "rule_failed", "steps")
+        self.assert_fails("for i = 1, 50 do ctx.entries('big', 'b', '/map', {from = 9000, limit = 100}) end",
+                          "rule_failed", "steps")
         self.node.write("big/c", op("insert", "/list", index=0, values=list(range(1000))),
                         assign("/array", list(range(5000))), assign("/blob", "x" * 500000))
         self.result("ctx.change('big', 'c', {set('/blob', ''), {op = 'insert', path = '/list', index = 0, value = 1}})")

@@ -132,7 +132,8 @@ class Keys(Case):
             bag = f"ctx.read('loose', '{self.create('loose', state)}').bag"
             for source, declared in itertools.product((bag, f"table.copy({bag})", "args.bag"), DECLARATIONS[1:]):
                 with self.subTest(code=code, keys=keys, source=source, declared=declared):
-                    answer = self.node.call("POST", define(self.node, f"local t = {source} {code}", keys=declared), state)
+                    path = define(self.node, f"local t = {source} {code}", keys=declared)
+                    answer = self.node.call("POST", path, state)
                     if isinstance(result, str):
                         self.assert_problem(answer, "rule_failed", result)
                     else:

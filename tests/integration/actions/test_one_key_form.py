@@ -78,7 +78,7 @@ class Declaration(unittest.TestCase):
 
     def test_a_table_is_stored_and_returned_with_one_member(self) -> None:
         answer = self.run_body('local bag = {["7"] = 2} bag[7], bag[8] = 3, 1 '
-                                   'ctx.change("bag", "a", {set("/items", bag), set("/list", {4, 5})}) return bag')
+                               'ctx.change("bag", "a", {set("/items", bag), set("/list", {4, 5})}) return bag')
         self.assertEqual((answer["result"], answer.get("warning")), ({"7": 3, "8": 1}, None))
         self.assertEqual(self.node.state("bag/a"), {"items": {"7": 3, "8": 1}, "list": [4, 5]})
 
@@ -122,12 +122,14 @@ class Declaration(unittest.TestCase):
                  "for k in pairs(t) do if type(k) == 'number' then t[k] = nil end end")
         right = ("local v = t[k] t[k] = nil t[tostring(k)] = v", "u[tostring(k)] = t[k] t[k] = nil",
                  "if k then t[tostring(k)] = 1 else t[k] = nil end", 't["7"] = t[8] t[8] = nil',
-                 "t[tostring(k)] = t[k] - 1 if t[k] == 0 then t[k] = nil end", "t[tostring(k)] = 1 k = k + 1 t[k] = nil",
+                 "t[tostring(k)] = t[k] - 1 if t[k] == 0 then t[k] = nil end",
+                 "t[tostring(k)] = 1 k = k + 1 t[k] = nil",
                  "t['a' .. k] = t[k] t[k] = nil", "t[tostring(k)] = t[k] t[k] = nil -- strict: accept\n")
         for codes, count in (wrong, len(wrong)), (right, 0):
             done = apply(self.node, {f"actions/c{i}.lua": action("local t, u, k = {}, {}, args.k " + code)
                                      for i, code in enumerate(codes)}, "--dry-run")
-            self.assertEqual((done.stderr.count("converts a key in place"), done.returncode != 0), (count, count > 0), done)
+            self.assertEqual(done.stderr.count("converts a key in place"), count, done)
+            self.assertEqual(done.returncode != 0, count > 0, done)
 
 
 class Folders(unittest.TestCase):

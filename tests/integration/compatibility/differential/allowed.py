@@ -32,6 +32,14 @@ def canceled_creation(episode):
     cancel_last(episode)
 
 
+def repeated_removal(episode):
+    source = "function run(ctx, args) ctx.change(args.kind, 'ada', args.ops) end"
+    episode.send(Request("PUT", "/actions/" + episode.kind, {"source": source}))
+    episode.put({"name": "ada", "title": "sir"})
+    args = {"kind": episode.kind, "ops": [op("unset", "/title")] * 2}
+    episode.send(Request("POST", "/actions/" + episode.kind, args))
+
+
 def adds_places(_, difference):
     old, new = ([] if each == ABSENT else each for each in (difference.old, difference.new))
     return difference.path.endswith("/uncertain") and old == [
@@ -43,4 +51,6 @@ ALLOWED: tuple[Allowed, ...] = (
             put_from_before_a_rollback, diverges=True,
             applies=lambda new: "a rollback has restored" in new.get("response", {}).get("body", {}).get("detail", "")),
     Allowed("names more places", adds_places, canceled_creation),
+    Allowed("A call fails with `rule_failed` where 0.8 only warned", lambda request, _: request.method == "POST",
+            repeated_removal, diverges=True, applies=lambda new: "the call repeats" in str(new.get("response"))),
 )

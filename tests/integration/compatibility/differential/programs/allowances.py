@@ -20,6 +20,7 @@ ALLOWANCES: tuple[Allowance, ...] = (
             "groups_copied_after_default key_converted_after_lookup key_searched_after_sum key_to_string "
             "keys_converted_in_two_passes keys_to_strings_after_lookup plain_table_with_both_keys "
             "slots_filled_by_position sum_of_loot"),
+    Allowance("are one key in every action", ("folders/example_rpg", "folders/init"), "/exported/actions/gs.all.json"),
     Allowance("Its tokens have the audience `globalstate` by default",
               ('commands/token --subject ada --scopes "state:read player" --secret-file DIR/secret --issuer me '
                '--jti one',), "/output/aud"),
