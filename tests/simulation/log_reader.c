@@ -23,8 +23,7 @@ struct gs_event *sim_record_decode(const struct sim_record *record, struct gs_ar
     struct gs_event *events = NULL;
     if (gs_record_parse(gs_slice_make(record->bytes, record->length), &parts) != 0 ||
         gs_batch_read_head(parts.batch.bytes, parts.batch.length, ret_head) != 0 ||
-        gs_batch_decode(ret_head, arena, &events) != 0 ||
-        gs_record_attach_sealed(&parts, events, ret_head->count) != 0) {
+        gs_batch_decode(ret_head, arena, &events) != 0 || gs_record_attach(&parts, events, ret_head->count) != 0) {
         abort(); /* the check "chain" has parsed every record of a disk */
     }
     return events;

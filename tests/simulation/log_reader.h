@@ -11,7 +11,8 @@
  * reader exists. The caller frees the reader with its method `close`. */
 struct gs_history_reader *sim_log_reader_new(const struct sim_disk *disk);
 
-/* Decodes a disk's record into `arena`, even if truncation has removed it. The events borrow from the record. */
+/* Decodes a disk's record with its parts into `arena`, even if truncation has removed it. The events borrow from the
+ * record. */
 struct gs_event *sim_record_decode(const struct sim_record *record, struct gs_arena *arena,
                                    struct gs_batch_head *ret_head);
 

@@ -74,12 +74,7 @@ static int compare_order(const void *left, const void *right) {
 static void add_batch(struct model *model, const struct sim_record *record) {
     struct gs_batch_head head;
     struct gs_vector seen = {0};
-    struct gs_record parts;
     struct gs_event *events = sim_record_decode(record, &model->arena, &head);
-    if (gs_record_parse(gs_slice_make(record->bytes, record->length), &parts) != 0 ||
-        gs_record_attach(&parts, events, head.count) != 0) {
-        abort();
-    }
     for (uint32_t i = model->count; i-- > 0;) {
         if (gs_origin_equal(&model->events[i].origin, &head.origin)) {
             (void)gs_vector_copy(&seen, &model->events[i].seen);
