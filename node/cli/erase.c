@@ -4,6 +4,7 @@
 #include "node/cli/aggregate_path.h"
 #include "node/cli/command_line.h"
 #include "node/cli/connection.h"
+#include "node/cli/erase_player.h"
 #include "node/cli/erase_subject.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
@@ -104,6 +105,8 @@ int gs_cli_erase(int argc, char **argv) {
     const char *urls[GS_REGIONS_MAX];
     const char *store = NULL;
     const char *actor = NULL;
+    const char *player = NULL;
+    bool is_preview = false;
     const char *reason = NULL;
     const char *name = NULL;
     struct gs_shards shards = {.command = "erase"};
@@ -111,6 +114,8 @@ int gs_cli_erase(int argc, char **argv) {
     uint32_t url_count = 0;
     bool json = false;
     struct gs_option options[] = {
+        {"player", "erase the aggregates and the subject of the player with this sub or player id", .value = &player},
+        {"dry-run", "with --player: only list the player's aggregates and erasures", .flag = &is_preview},
         {"actor", "erase the data and metadata of this subject's events; for a player, hide the actor",
          .value = &actor},
         gs_option_urls(urls, GS_REGIONS_MAX, &url_count,
@@ -119,7 +124,7 @@ int gs_cli_erase(int argc, char **argv) {
         gs_option_token_file(&shards, GS_TOKEN_HELP_ADMIN),
         {"store", "with --actor: store of a stopped node, in DATABASE_URL format", .value = &store},
         gs_option_json(&json),
-        {"reason", "with TYPE/ID: the reason, which is retained permanently", .value = &reason},
+        {"reason", "with TYPE/ID or --player: the reason, which is retained permanently", .value = &reason},
         gs_option_shard(&shards, "with --url: cover only this shard (default: all shards, through the router)"),
         {"hide-actor", "with --actor and --url: also hide an actor that is not a player", .flag = &hides_actor},
         {0},
@@ -127,9 +132,18 @@ int gs_cli_erase(int argc, char **argv) {
     gs_options_parse(
         "erase",
         "TYPE/ID [--reason TEXT] [--url URL] [--token-file FILE] [--shard I] [--json]\n"
+        "   or: globalstate erase --player PLAYER (--reason TEXT | --dry-run) [--url URL] [--token-file FILE] "
+        "[--json]\n"
         "   or: globalstate erase --actor SUBJECT (--url URL… [--token-file FILE] [--shard I] [--hide-actor] | "
         "--store URL) [--json]",
         argc, argv, options, &name, 1);
+    if (player != NULL || is_preview) {
+        shards.url = urls[0];
+        return player == NULL || name != NULL || actor != NULL || store != NULL || url_count > 1 ||
+                       shards.option != NULL || (reason == NULL && !is_preview)
+                   ? gs_cli_usage("erase", "--player takes --reason or --dry-run, one --url, and no other target")
+                   : gs_cli_erase_player(&shards, player, is_preview ? NULL : reason, json);
+    }
     if (name != NULL && (actor != NULL || store != NULL || url_count > 1)) {
         return gs_cli_usage("erase",
                             "TYPE/ID takes one --url, and neither --actor nor --store: the erasure replicates");

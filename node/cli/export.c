@@ -1,4 +1,4 @@
-/* `globalstate export`: everything that a region has written down about one aggregate or one subject, one JSON
+/* `globalstate export`: everything that a region has written down about one aggregate, player or subject, one JSON
  * document a line. */
 #include "node/base/items.h"
 #include "node/base/system/terminal.h"
@@ -17,8 +17,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { PAGE = 500 };
-
 static void print_item(const char *kind, struct gs_slice item) {
     struct gs_buffer line = {0};
     gs_json_object(&line, NULL);
@@ -34,7 +32,22 @@ static void print_all(struct gs_slice answer, const char *list, const char *kind
     fflush(stdout);
 }
 
+/* A player's export has the pages of other exports as its parts, and repeats its lists on every page. */
 static void print_page(struct gs_slice page) {
+    for (struct gs_items part = gs_show_items(page, "parts"); gs_items_next(&part);) {
+        if (gs_map_get(part.value, "state").length > 0) {
+            struct gs_buffer name = {0};
+            gs_items_set(&name, gs_characters_of("aggregateType"), gs_map_get(part.value, "aggregateType"));
+            gs_items_set(&name, gs_characters_of("aggregateId"), gs_map_get(part.value, "aggregateId"));
+            print_item("aggregate", gs_contents_of(&name));
+            gs_buffer_close(&name);
+        }
+        print_page(part.value);
+    }
+    if (gs_map_text(page, "next").bytes == NULL) {
+        print_all(page, "shared", "shared");
+        print_all(page, "gaps", "gap");
+    }
     struct gs_slice state = gs_map_get(page, "state");
     if (state.length > 0) {
         print_item("state", state);
@@ -48,8 +61,11 @@ static void print_page(struct gs_slice page) {
 
 /* One page: the exit status; `ret_next` (owned by the caller) is NULL at the end. */
 static int show_page(struct gs_cli_client *client, const struct gs_buffer *route, const char *cursor, char **ret_next) {
-    if (gs_cli_request(client, "GET", NULL, "%s?limit=%d%s%s", (const char *)route->bytes, PAGE,
-                       cursor != NULL ? "&cursor=" : "", cursor != NULL ? cursor : "") != 0) {
+    if (gs_cli_request(client, "GET", NULL, "%s%s%s", (const char *)route->bytes,
+                       cursor == NULL                                    ? ""
+                       : strchr((const char *)route->bytes, '?') != NULL ? "&cursor="
+                                                                         : "?cursor=",
+                       cursor != NULL ? cursor : "") != 0) {
         return 1;
     }
     print_page(client->json);
@@ -95,23 +111,27 @@ static int show_shards(struct gs_shards *shards, const struct gs_buffer *route, 
 
 int gs_cli_export(int argc, char **argv) {
     const char *subject = NULL;
+    const char *player = NULL;
     const char *cursor = NULL;
     struct gs_shards shards = {.command = "export"};
     struct gs_option options[] = {
+        {"player", "export the aggregates and the subject of the player with this sub or player id", .value = &player},
         {"subject", "export what this token subject wrote, instead of an aggregate", .value = &subject},
         gs_option_url(&shards, GS_URL_HELP),
         gs_option_token_file(&shards, GS_TOKEN_HELP_ADMIN),
         {"cursor", "resume at the cursor that a failed export printed", .value = &cursor},
-        gs_option_shard(&shards, "with --subject: cover only this shard (default: all shards, through the router)"),
+        gs_option_shard(&shards,
+                        "with --player or --subject: cover only this shard (default: all shards, through the router)"),
         {0},
     };
     const char *name = NULL;
     char path[GS_AGGREGATE_PATH_SIZE];
-    gs_options_parse("export",
-                     "(TYPE/ID | --subject SUBJECT [--shard I]) [--url URL] [--token-file FILE] [--cursor CURSOR]",
-                     argc, argv, options, &name, 1);
-    if ((subject == NULL) == (name == NULL)) {
-        return gs_cli_usage("export", "exactly one of TYPE/ID and --subject is required");
+    gs_options_parse(
+        "export",
+        "(TYPE/ID | --player PLAYER | --subject SUBJECT) [--shard I] [--url URL] [--token-file FILE] [--cursor CURSOR]",
+        argc, argv, options, &name, 1);
+    if ((subject != NULL) + (name != NULL) + (player != NULL) != 1) {
+        return gs_cli_usage("export", "exactly one of TYPE/ID, --player and --subject is required");
     }
     if (name != NULL && shards.option != NULL) {
         return gs_cli_usage("export", GS_SHARD_IMPLIED);
@@ -125,9 +145,14 @@ int gs_cli_export(int argc, char **argv) {
     }
     if (name != NULL) {
         gs_buffer_text(&route, path);
+    } else if (player != NULL) {
+        gs_buffer_text(&route, "/players/");
+        gs_percent_encode(player, &route);
+        gs_buffer_text(&route, "/export");
     } else {
         gs_subject_path_write(subject, "export", &route);
     }
+    gs_buffer_text(&route, player != NULL ? "" : "?limit=500");
     gs_buffer_byte(&route, '\0');
     int status = route.failed != 0 ? gs_cli_fail("export", "out of memory")
                  : name != NULL    ? show(&shards, &route, cursor)

@@ -56,7 +56,8 @@ static const struct {
     {"ban", gs_cli_ban, "reject a subject's requests in every region"},
     {"unban", gs_cli_unban, "lift a ban in every region"},
     {"export", gs_cli_export, "export all data that a region has recorded about an aggregate or a subject"},
-    {"erase", gs_cli_erase, "erase an aggregate in all regions, or the data in the events that one subject wrote"},
+    {"erase", gs_cli_erase,
+     "erase a player or an aggregate in all regions, or the data in the events that one subject wrote"},
     {"salvage", gs_cli_salvage, "list, and optionally discard, the unrepairable part of a stopped node's log"},
     {"verify", gs_cli_verify, "check a stopped node's database for damage"},
 };

@@ -41,6 +41,7 @@ dashboard_page = files(
   'page/pair.js',
   'page/player.js',
   'page/players.js',
+  'page/privacy.js',
   'page/problems.js',
   'page/proof.js',
   'page/regions.js',

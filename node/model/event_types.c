@@ -31,6 +31,7 @@ static const struct {
 
     {GS_ERASE_EVENT_TYPE, DECISION},
     {"gs.ban", DECISION},
+    {"gs.erase_player", DECISION},
     {"gs.erase_subject", DECISION},
     {"gs.fork.decided", DECISION},
     {"gs.release", DECISION},

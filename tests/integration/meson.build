@@ -137,6 +137,7 @@ process_tests = [
   ['token_keys', files('access/test_token_keys.py'), [], 120],
   ['erasure_postgres', files('history/test_erasure_postgres.py'), [], 400],
   ['erased-subject', files('history/test_erased_subject.py'), [], 400],
+  ['erased-player', files('history/test_erased_player.py'), [], 400],
   ['player-guards', files('access/test_player_guards.py'), [], 120],
   ['unsealed', files('history/test_unsealed.py'), ['Declared'], 400],
   ['erasure', files('history/test_erasure.py'), [], 400],

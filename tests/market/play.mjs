@@ -96,10 +96,11 @@ assert.deepEqual([
     await asPlayer(ada, "GET", `/state/player/${boId}`),
     await asPlayer(ada, "PATCH", `/state/presence/${boId}`, { ops: [{ op: "set", path: "/region", value: "x" }] }),
     await asPlayer(eve, "GET", "/state/guild/owls"),
-    await asPlayer(ada, "PATCH", "/state/guild/owls", chat({ from: boId, text: "forged" })),
-    await asPlayer(ada, "PATCH", "/state/guild/owls", chat({ from: adaId, text: "x".repeat(201) })),
+    await asPlayer(ada, "PATCH", "/state/guild/owls", chat({ from: boId, key: "1" })),
+    await asPlayer(ada, "PATCH", `/state/player/${adaId}`, { ops: [{ op: "set", path: "/said/1", value: "x".repeat(201) }] }),
+    await asPlayer(ada, "PATCH", "/state/guild/owls", chat({ from: adaId, text: "a copy in the guild" })),
     await asPlayer(ada, "PATCH", "/state/guild/owls", chat("no object")),
-], [...Array(4).fill("forbidden"), ...Array(3).fill("rule_violated")]);
+], [...Array(4).fill("forbidden"), ...Array(4).fill("rule_violated")]);
 
 // An auction across three regions: the outbid player gets a refund, and the seller gets the price.
 const relic = await digAndSell(ada);

@@ -74,7 +74,7 @@ async function test(games) {
     // An auction closes when its time is over.
     now += 61_000;
     assert.equal(await act(eu, loser, "bid", { item, price: 200 }), "auction_ended");
-    await eventually(async () => (await tick(), (await eu.gs.getState("item", item)).state.owner.id), winner.id);
+    await eventually(async () => (await tick(), (await eu.gs.getState("item", item)).state.owner), winner.id);
     await expectGold(games, ada, 530);
     await expectGold(games, winner, 220);
     await expectGold(games, loser, 300);
@@ -101,6 +101,35 @@ async function test(games) {
         await act(eu, poor, "dig");
     }
     assert.deepEqual([await act(eu, poor, "dig"), await count()], ["insufficient", 7]);
+
+    // An erasure removes a player's name and messages, and her bid, lot and score stop no auction or prize.
+    const zoe = await eu.act("sign-in", "", { name: "Zoe SECRET", guild: "owls" });
+    await eu.gs.patchState("player", zoe.id, [{ op: "set", path: "/said/1", value: "SECRET message" }]);
+    await eu.gs.patchState("guild", "owls", [{ op: "append", path: "/chat", value: { from: zoe.id, key: "1" } }]);
+    const lots = [];
+    for (const [seller, bidder] of [[zoe, ada], [zoe, ada], [ada, zoe]]) {
+        lots.push(await act(eu, seller, "dig"));
+        await act(eu, seller, "sell", { ...lots.at(-1), seconds: 60 });
+        await act(eu, bidder, "bid", { ...lots.at(-1), price: 10 });
+    }
+    await act(eu, zoe, "end", lots[0]);
+    await eventually(board, [{ rank: 1, member: zoe.id, score: 10 }]);
+    assert.deepEqual(await act(eu, ada, "chat"), { lines: [{ from: zoe.id, text: "SECRET message" }] });
+    const admin = (region, path, body) => fetch(region.url + path, { method: body ? "POST" : "GET", body: JSON.stringify(body),
+        headers: { "Authorization": `Bearer ${cluster.adminToken}`, "Content-Type": "application/json" } });
+    assert.match(await (await admin(cluster.regions[0], "/events?limit=1000")).text(), /SECRET/);
+    assert.equal((await admin(cluster.regions[0], `/players/${zoe.id}/erase`, { reason: "ticket 1" })).status, 200);
+    await converged();
+    for (const region of cluster.regions) {
+        assert.doesNotMatch(await (await admin(region, "/events?limit=1000")).text(), /SECRET/);
+    }
+    assert.deepEqual([await act(eu, ada, "chat"), await act(eu, zoe, "dig")], [{ lines: [] }, "no_such_player"]);
+    assert.deepEqual(await act(us, bo, "bid", { ...lots[2], price: 20 }), {});
+    await converged();
+    now += 7 * DAY_MS;
+    await eventually(async () => (await tick(), (await eu.gs.getState("item", lots[1].item)).state.owner), ada.id);
+    await converged();
+    await tick();
 
     // Bots sell items and bid on them.
     const bots = [await Bot.signIn(eu, "One", "owls"), await Bot.signIn(eu, "Two", "owls")];

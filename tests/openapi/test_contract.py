@@ -25,6 +25,7 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
              "deleteCheck", "rollBackEvents", "findRollbackConsequences",
              "listSyncs", "postSync", "getSync", "deleteSync", "retirePeer", "exportSubject",
              "eraseSubject", "getSubjectErasure", "exportState", "eraseState", "getErasure", "listErasures",
+             "exportPlayer", "erasePlayer", "getPlayerErasure",
              "listTypes", "listBans", "getBan", "banSubject", "unbanSubject", "listSubscriptions",
              "getSubscription", "putSubscription", "deleteSubscription", "takeEvents", "finishEvents",
              "listParkedEvents", "retryParkedEvents", "resumeSubscription",
@@ -38,8 +39,10 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
 # Or a reboot while a region is down (test_confirm_disk.py), or regions that are linked (test_drain.py).
 # Or a split (test_split_readers.py), a suspension (test_suspend.py), or other writes that win twenty races in a row.
 # Or a whole deployment (test_revisions.py, which checks the responses against the document).
-# Or a memory budget (test_request_bounds.py).
-NEEDS_ANOTHER = {("rollBackState", 409, "insufficient_rights"), ("deleteState", 409, "insufficient_rights"),
+# Or a memory budget (test_request_bounds.py), or a very large game (test_erased_player.py).
+NEEDS_ANOTHER = {*((operation, 422, code) for operation in ("exportPlayer", "erasePlayer", "getPlayerErasure")
+                   for code in ("not_indexed", "too_large")),
+                 ("rollBackState", 409, "insufficient_rights"), ("deleteState", 409, "insufficient_rights"),
                  ("rollBackState", 504, "not_yet_stored"), ("banSubject", 422, "too_large"),
                  ("rollBackState", 422, "cross_shard"), ("rollBackEvents", 422, "cross_shard"),
                  ("rollBackEvents", 504, "not_yet_stored"), ("rollBackEvents", 409, "version_conflict"),
@@ -126,6 +129,7 @@ class Everything(unittest.TestCase):
     def test_1_examples(self):
         """Every operation, with every body that the document shows, does something."""
         self.call("PUT", "/state/player/ada", {"name": "Ada"})
+        self.call("PUT", "/state/note/x", {"name": "Ada"}, real=True)
         order = {"getState": 1, "getStateHead": 1, "putSchema": 1, "putSubscription": 1, "banSubject": 4,
                  "eraseState": 4, "eraseSubject": 4, "putAction": 1, "deleteAction": 9,
                  "rollBackState": 8, "releaseQuarantined": 9, "deleteState": 9, "unbanSubject": 9, "deleteSchema": 9,
@@ -139,7 +143,7 @@ class Everything(unittest.TestCase):
                         self.set_timer()
                     query = "?stopped=true" if operation.id == "retirePeer" else ""
                     answer = self.call(operation.method.upper(), self.path(operation) + query, body,
-                                       real=operation.path.endswith("/home") or operation.path.startswith("/timers"))
+                                       real=operation.path.endswith("/home") or operation.path.startswith(("/timers", "/players")))
                     if operation.id == "confirmDisk":  # it succeeds only after a reboot: test_confirm_disk.py
                         self.assertEqual(answer.status, 404, answer)
                     elif operation.id == "drainRegion":  # it succeeds only with linked regions: test_drain.py
@@ -580,6 +584,10 @@ class Everything(unittest.TestCase):
                 self.contract.schema.check({"$ref": "#/components/schemas/Op"}, op)
                 answer = self.call(method, path, {**body, "ops": [op]})
                 self.assertIn(answer.status, (422,) if op["op"] == "update" else (200, 201), answer)  # no such entry
+
+    def test_5_erasing_a_player(self):
+        for method, call, body in (("GET", "export", None), ("GET", "erase", None), ("POST", "erase", {"reason": "r"})):
+            self.assertEqual(self.call(method, "/players/nobody/" + call, body, real=True).status, 404)
 
     def test_5_hiding_an_actor(self):
         self.assertIs(self.call("POST", "/subjects/player:ada/erase", {"hideActor": False}).json["actorHidden"], False)

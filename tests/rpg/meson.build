@@ -1,5 +1,6 @@
 test('rpg_rules', python3, args: [files('test_rules.py'), globalstate_exe], suite: 'integration', timeout: 600)
 test('rpg_undo', python3, args: [files('test_undo.py'), globalstate_exe], suite: 'integration', timeout: 300)
+test('rpg_erasure', python3, args: [files('test_erasure.py'), globalstate_exe], suite: 'integration', timeout: 300)
 
 rpg_copy = meson.current_build_dir() / 'game'
 if get_option('b_sanitize') == 'none' and find_program('npm', required: false).found()

@@ -260,11 +260,10 @@ class Cheats(Game):
         ada, bob, _ = self.players
         ada.mail_send(to=bob, text="old", gold=7)
         offer = ada.trade_offer(to=bob, item=ada.bow(), price=5)
-        for kind in ("hero", "mailbox"):
-            succeed(self.node.call("POST", f"/state/{kind}/{ada.hero_id}/erase", {"reason": "request"}))
+        succeed(self.node.call("POST", f"/players/{ada.id}/erase", {"reason": "request"}))
         self.assertEqual(bob.trade_decline(sender=ada, **offer), {})
-        succeed(self.node.call("DELETE", "/state/account/" + ada.id))
         self.assertEqual(Player(self.node, ada.sub).mail_send(to=bob, text="new"), {"letter": 2})
+        self.assertEqual([bob.mail_read(sender=ada, letter=number)["text"] for number in (1, 2)], ["", "new"])
         self.assertEqual(bob.mail_claim(sender=ada, letter=1)["gold"], 7)
 
     def test_an_erased_mailbox_stops_no_trade_or_season(self):
@@ -405,6 +404,7 @@ class Outages(Game):
 
         ada.used.clear()
         ada.sign_up(name="Ada")
+        self.assertEqual(ada.mail_read(sender=bob, **gift), {"text": "Hi"})
         ada.mail_claim(sender=bob, **gift)
         ada.trade_accept(sender=bob, **offers[0])
         ada.trade_decline(sender=bob, **offers[1])
@@ -420,6 +420,7 @@ class Outages(Game):
             action()
         ada.guild_join(sender=bob)
         ada.guild_say(text="Anybody there?")
+        self.assertEqual(ada.guild_chat()["lines"], [{"from": ada.id, "text": "Anybody there?"}])
         here.write("guild/" + ada.state()["guild"], op("set", "/leader", value=ada.id))
         ada.guild_appoint(player=bob, role="officer")
         ada.guild_kick(player=eve)
@@ -454,7 +455,8 @@ class Outages(Game):
         problem = there.call_linked("POST", "/actions/mail_claim", {"from": bob.id, "letter": gift["letter"]},
                                     bearer=player(ada.sub)).json
         self.assertEqual(problem.get("reason"), "no_such_letter", problem)
-        self.assertEqual(ada.state("mailbox")["letters"], {bob.id: {"2": {"text": "second"}}})
+        self.assertEqual(ada.state("mailbox")["letters"], {bob.id: {"2": {"text": ""}}})
+        self.assertEqual(bob.state("outbox")["letters"], {ada.id: {"2": "second"}})
         self.assertEqual(ada.profile(player=eve)["role"], "leader")
         self.assertEqual((len(ada.ladder(season=1)["rows"]), there.state("season/1")["winners"]), (2, {"1": eve.id}))
 

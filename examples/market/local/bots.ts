@@ -25,7 +25,7 @@ export class Bot {
         const lot = lots[randomInt(Math.max(1, lots.length))];
         const item = lot === undefined ? undefined : (await gs.getState<Item>("item", lot))?.state;
         if (item?.price !== undefined && item.price < item.worth &&
-            item.owner?.id !== this.id && item.bidder?.id !== this.id) {
+            item.owner !== this.id && item.bidder !== this.id) {
             await act("bid", { item: lot, price: Math.min(item.worth, item.price + BID_STEP * randomInt(1, 5)) });
         } else if (!items.some((id) => lots.includes(id))) {
             const id = items[0] ?? (await act("dig") as { item: string }).item;

@@ -49,7 +49,8 @@ async function post<T>(path: string, input: object): Promise<T> {
 function enter(account: Account | undefined): void {
     const region = regions.find(({ name }) => name === account?.region);
     session?.close();
-    const next = account && region && new Session(account, region, show, (error) => session === next && report(error));
+    const next = account && region && new Session(account, region, () => post(`/game/${account.region}/chat`, {}), show,
+        (error) => session === next && report(error));
     session = next;
     sessionStorage.setItem("account", JSON.stringify(account ?? null));
     show();

@@ -1,8 +1,9 @@
 // A player's connection to the node of one region: the live states, chat and presence.
 import { type Entries, GlobalState, op, type RegionAddress, type Subscription } from "globalstate";
-import type { Guild, Item, Market, Player } from "../server/model.js";
+import type { Chat, Guild, Item, Market, Player, Profile } from "../server/model.js";
 
 const HEARTBEAT_MS = 5000;
+const SAID_MAX = 50; // the guild retains as many messages
 const QUERY_MAX = 100; // aggregates in one live query of a player
 
 export interface Account {
@@ -67,16 +68,18 @@ export class Session {
     readonly gs: GlobalState;
     readonly players = new Followed<Player>(this, "player");
     readonly guilds = new Followed<Guild>(this, "guild");
-    readonly markets = new Followed<Market>(this, "market", ["/lots", "/names"]);
+    readonly markets = new Followed<Market>(this, "market", ["/lots"]);
+    readonly profiles = new Followed<Profile>(this, "profile");
     readonly items = new Followed<Item>(this, "item");
     readonly presence = new Followed<{ region: string }>(this, "presence");
     board: Entries["entries"] = [];
-    #boardReads = Promise.resolve();
-    #isBoardQueued = false;
+    chat: Chat["lines"] = [];
+    #reads = Promise.resolve();
+    readonly #queued = new Set<string>();
     #isClosed = false;
     readonly #heartbeat = setInterval(() => this.#announce(), HEARTBEAT_MS);
 
-    constructor(readonly account: Account, region: RegionAddress,
+    constructor(readonly account: Account, region: RegionAddress, private readonly readChat: () => Promise<Chat>,
         private readonly changed: () => void, readonly failed: (error: unknown) => void) {
         this.gs = new GlobalState({ regions: [region], token: account.token });
         this.players.follow([account.id]);
@@ -96,10 +99,18 @@ export class Session {
         return this.markets.get("main") ?? {};
     }
 
+    nameOf(id = ""): string {
+        return this.profiles.get(id)?.name ?? "Somebody";
+    }
+
     async say(text: string): Promise<void> {
         const { player, account } = this;
         if (player !== undefined) {
-            await this.gs.patchState("guild", player.guild, [op.append("/chat", { from: account.id, text })]);
+            const key = String(Date.now());
+            const old = Object.keys(player.said ?? {}).sort().slice(0, -SAID_MAX);
+            await this.gs.patchState("player", account.id,
+                [op.set(`/said/${key}`, text), ...old.map((each) => op.unset(`/said/${each}`))]);
+            await this.gs.patchState("guild", player.guild, [op.append("/chat", { from: account.id, key })]);
         }
     }
 
@@ -108,10 +119,13 @@ export class Session {
         const { player, guild, market } = this;
         this.guilds.follow(player ? [player.guild] : []);
         this.items.follow([...market.lots ?? [], ...player?.items ?? []]);
-        this.presence.follow(Object.keys(guild?.members ?? {}));
-        if (type === "market" && !this.#isBoardQueued) {
-            this.#isBoardQueued = true;
-            this.#boardReads = this.#boardReads.then(() => this.#readBoard()).catch(this.failed);
+        this.presence.follow(guild?.members ?? []);
+        const traders = (market.lots ?? []).flatMap((id) => [this.items.get(id)?.owner, this.items.get(id)?.bidder]);
+        this.profiles.follow([this.account.id, ...guild?.members ?? [], ...traders,
+            ...this.board.map(({ member }) => member)].flatMap((id) => id ?? []));
+        if ((type === "market" || type === "guild") && !this.#queued.has(type)) {
+            this.#queued.add(type);
+            this.#reads = this.#reads.then(() => this.#read(type)).catch(this.failed);
         }
         this.changed();
     }
@@ -122,11 +136,15 @@ export class Session {
         this.gs.close();
     }
 
-    async #readBoard(): Promise<void> {
-        this.#isBoardQueued = false;
-        if (!this.#isClosed) {
+    async #read(type: "market" | "guild"): Promise<void> {
+        this.#queued.delete(type);
+        if (!this.#isClosed && type === "guild") {
+            this.chat = (await this.readChat()).lines;
+        } else if (!this.#isClosed) {
             this.board = (await this.gs.getEntries("market", "main", "/bestSales", { top: 10 })).entries;
-            this.changed();
+        }
+        if (!this.#isClosed) {
+            this.refresh("");
         }
     }
 

@@ -21,17 +21,18 @@ function card(id: string, item: Item, ...details: Element[]): Element {
         ...details);
 }
 
-function lot(id: string, item: Item, me: string): Element {
+function lot(id: string, item: Item, session: Session): Element {
+    const me = session.account.id;
     const { price = 0, endsAt = 0, owner, bidder } = item;
     const seconds = Math.max(0, Math.ceil((endsAt - Date.now()) / 1000));
     const left = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
-    const actions = owner?.id === me ? [button(bidder ? `Accept ${price}` : "Withdraw", "end", { item: id })]
-        : bidder?.id === me ? [el("p", { class: "good" }, "You have the highest bid")]
+    const actions = owner === me ? [button(bidder ? `Accept ${price}` : "Withdraw", "end", { item: id })]
+        : bidder === me ? [el("p", { class: "good" }, "You have the highest bid")]
             : [price + BID_STEP, price + 5 * BID_STEP].map((offer) =>
                 button(`Bid ${offer}`, "bid", { item: id, price: offer }));
     return card(id, item,
-        el("p", { class: "muted" }, `Seller: ${owner?.name}`),
-        el("p", { class: "bid" }, el("span", {}, bidder ? `${price} by ${bidder.name}` : "No bids"),
+        el("p", { class: "muted" }, `Seller: ${session.nameOf(owner)}`),
+        el("p", { class: "bid" }, el("span", {}, bidder ? `${price} by ${session.nameOf(bidder)}` : "No bids"),
             el("time", {}, seconds > 0 ? left : "closing")),
         el("div", { class: "actions" }, ...actions));
 }
@@ -44,7 +45,7 @@ export function showGame(session: Session): void {
     });
     const claimed = player?.rewardDay === dayOf(Date.now());
     update(byId("purse"), player ? [
-        el("strong", { id: "name" }, player.name),
+        el("strong", { id: "name" }, session.nameOf(account.id)),
         el("span", { class: "gold" }, icon("Coin"), el("span", { id: "gold" }, String(player.gold)), " gold"),
         button(claimed ? "Reward claimed" : `Claim ${DAILY_GOLD} gold`, "reward", {}, { disabled: claimed }),
         button(`Dig for ${DIG_COST} gold`, "dig", {}, { class: "primary" }),
@@ -52,25 +53,25 @@ export function showGame(session: Session): void {
 
     list("lots", itemsOf(market.lots).filter(([, item]) => item.endsAt !== undefined)
         .sort(([, a], [, b]) => (a.endsAt ?? 0) - (b.endsAt ?? 0))
-        .map(([id, item]) => lot(id, item, account.id)), "Nothing is for sale.");
+        .map(([id, item]) => lot(id, item, session)), "Nothing is for sale.");
     list("bag", itemsOf(player?.items).filter(([, item]) => item.endsAt === undefined).map(([id, item]) =>
         card(id, item, el("div", { class: "actions" },
             button("Sell in 1 min", "sell", { item: id, seconds: 60 }),
             button("in 1 hour", "sell", { item: id, seconds: 3600 }, { "aria-label": "Sell in 1 hour" })))),
     "Dig to find a relic, then sell it for more than it cost.");
     list("board", session.board.map(({ rank, member = "", score }) =>
-        el("li", {}, el("span", { class: "rank" }, String(rank)), el("span", {}, market.names?.[member] ?? ""),
+        el("li", {}, el("span", { class: "rank" }, String(rank)), el("span", {}, session.nameOf(member)),
             el("b", {}, String(score)))), "No sales yet this week.");
 
     update(byId("guild"), [`Guild of the ${player?.guild ?? ""}`]);
-    list("members", Object.entries(guild?.members ?? {}).flatMap(([id, name]) => {
+    list("members", (guild?.members ?? []).flatMap((id) => {
         const region = session.presence.get(id)?.region;
-        return region === undefined ? [] : [el("li", {}, name, el("small", {}, ` ${region}`))];
+        return region === undefined ? [] : [el("li", {}, session.nameOf(id), el("small", {}, ` ${region}`))];
     }), "No members are online.");
     const chat = byId("chat");
     const wasAtEnd = chat.scrollHeight - chat.scrollTop - chat.clientHeight < 8;
-    list("chat", (guild?.chat ?? []).map(({ from, text }) =>
-        el("li", { class: from === account.id && "mine" }, el("b", {}, `${guild?.members[from] ?? from} `), text)),
+    list("chat", session.chat.map(({ from, text }) =>
+        el("li", { class: from === account.id && "mine" }, el("b", {}, `${session.nameOf(from)} `), text)),
     "No messages yet.");
     if (wasAtEnd) {
         chat.scrollTop = chat.scrollHeight;

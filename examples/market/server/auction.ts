@@ -3,7 +3,8 @@
 import { randomInt } from "node:crypto";
 import { type GlobalState, type NewChange, op, type Op, Problem } from "globalstate";
 import { Rejection } from "./errors.js";
-import { BID_STEP, DIG_COST, type Item, KINDS, type Person } from "./model.js";
+import { BID_STEP, DIG_COST, type Item, KINDS } from "./model.js";
+import { findPlayer } from "./players.js";
 
 const ADJECTIVES = ["Ancient", "Gilded", "Sunken", "Frozen", "Cursed", "Radiant", "Silent", "Royal"];
 const ORIGINS = ["Dawn", "Embers", "Tides", "Storms", "Echoes", "Thorns", "Stars", "Ash"];
@@ -13,6 +14,10 @@ const pick = (words: readonly string[]): string => words[randomInt(words.length)
 const change = (aggregateType: string, aggregateId: string, ...ops: Op[]): NewChange =>
     ({ aggregateType, aggregateId, ops });
 
+/** An erased player accepts no changes, and must not block an auction. */
+const changePlayer = async (gs: GlobalState, id: string | undefined, ...ops: Op[]): Promise<NewChange[]> =>
+    id !== undefined && await findPlayer(gs, id) ? [change("player", id, ...ops)] : [];
+
 /** Changes an item only if it has not changed since it was read. */
 const changeItem = (id: string, item: Item, ...ops: Op[]): NewChange =>
     change("item", id, op.require("/step", { equals: item.step, reason: "outbid" }), op.increment("/step", 1), ...ops);
@@ -21,13 +26,13 @@ const changeItem = (id: string, item: Item, ...ops: Op[]): NewChange =>
 const pay = (id: string, item: Item): Op => op.increment("/gold", item.price ?? 0, { once: `${id}-${item.step}` });
 
 /** Sells the player a new item, and returns its id. */
-export async function dig(gs: GlobalState, player: Person): Promise<string> {
+export async function dig(gs: GlobalState, player: string): Promise<string> {
     const kind = pick(KINDS);
     const item: Item = { name: `${pick(ADJECTIVES)} ${kind} of ${pick(ORIGINS)}`, kind, worth: 10 * randomInt(3, 21) };
     const { aggregateId: id } = await gs.createState("item", item, { prefix: "i-" });
     try {
         await gs.postEvents({ eventType: "item.found", changes: [
-            change("player", player.id, op.increment("/gold", -DIG_COST), op.add("/items", id)),
+            change("player", player, op.increment("/gold", -DIG_COST), op.add("/items", id)),
             change("item", id, op.set("/owner", player), op.increment("/step", 1)),
         ] });
     } catch (error) {
@@ -39,35 +44,35 @@ export async function dig(gs: GlobalState, player: Person): Promise<string> {
     return id;
 }
 
-export async function openAuction(gs: GlobalState, seller: Person, id: string, endsAt: number): Promise<void> {
+export async function openAuction(gs: GlobalState, seller: string, id: string, endsAt: number): Promise<void> {
     await gs.postEvents({ eventType: "auction.opened", changes: [
         change("item", id,
-            op.require("/owner/id", { equals: seller.id, reason: "not_yours" }),
+            op.require("/owner", { equals: seller, reason: "not_yours" }),
             op.require("/endsAt", { exists: false, reason: "already_listed" }),
             op.set("/endsAt", endsAt), op.set("/price", 0), op.increment("/step", 1)),
         change("market", "main", op.add("/lots", id)),
     ] });
 }
 
-export async function bid(gs: GlobalState, bidder: Person, id: string, price: number, now: number): Promise<void> {
+export async function bid(gs: GlobalState, bidder: string, id: string, price: number, now: number): Promise<void> {
     const item = await readAuction(gs, id);
-    if (bidder.id === item.owner?.id || bidder.id === item.bidder?.id) {
-        throw new Rejection(bidder.id === item.owner?.id ? "own_item" : "already_leading");
+    if (bidder === item.owner || bidder === item.bidder) {
+        throw new Rejection(bidder === item.owner ? "own_item" : "already_leading");
     }
     await gs.postEvents({ eventType: "auction.bid", changes: [
         changeItem(id, item,
             op.require("/endsAt", { min: now, reason: "auction_ended" }),
             op.require("/price", { max: price - BID_STEP, reason: "outbid" }),
             op.set("/price", price), op.set("/bidder", bidder)),
-        change("player", bidder.id, op.increment("/gold", -price)),
-        ...item.bidder ? [change("player", item.bidder.id, pay(id, item))] : [],
+        change("player", bidder, op.increment("/gold", -price)),
+        ...await changePlayer(gs, item.bidder, pay(id, item)),
     ] });
 }
 
 /** Ends the seller's auction early. */
-export async function endAuction(gs: GlobalState, seller: Person, id: string): Promise<void> {
+export async function endAuction(gs: GlobalState, seller: string, id: string): Promise<void> {
     const item = await readAuction(gs, id);
-    if (item.owner?.id !== seller.id) {
+    if (item.owner !== seller) {
         throw new Rejection("not_yours");
     }
     await close(gs, id, item);
@@ -95,8 +100,8 @@ async function close(gs: GlobalState, id: string, item: Item): Promise<void> {
     }
     await gs.postEvents({ eventType: "auction.sold", data: { seller, price }, changes: [
         changeItem(id, item, ...end, op.unset("/bidder"), op.set("/owner", buyer)),
-        change("player", seller.id, op.remove("/items", id), pay(id, item)),
-        change("player", buyer.id, op.add("/items", id)),
+        ...await changePlayer(gs, seller, op.remove("/items", id), pay(id, item)),
+        ...await changePlayer(gs, buyer, op.add("/items", id)),
         unlist,
     ] });
 }

@@ -5,7 +5,7 @@ import { bid, closeExpired, dig, endAuction, openAuction } from "./auction.js";
 import { payPrize, recordSales, startWeek } from "./board.js";
 import { asRejection, Rejection } from "./errors.js";
 import { weekOf } from "./model.js";
-import { claimReward, createPlayer, findPlayer } from "./players.js";
+import { claimReward, createPlayer, findPlayer, readChat } from "./players.js";
 import { issueToken, verifyToken } from "./tokens.js";
 
 const TICK_MS = 1000;
@@ -27,13 +27,19 @@ export class Game {
             const id = await createPlayer(gs, name, text(input, "guild", /^(owls|foxes)$/, "owls"));
             return { id, token: issueToken(this.secret, id) };
         }
-        const player = await findPlayer(gs, verifyToken(this.secret, token));
+        const player = verifyToken(this.secret, token);
+        const state = await findPlayer(gs, player);
+        if (state === undefined) {
+            throw new Rejection("no_such_player");
+        }
         const item = (): string => text(input, "item", /^i-[\w-]{1,64}$/, "i-4k2x");
         switch (action) {
         case "arrive": // fails if the player has not been replicated to this region
-            return player;
+            return {};
+        case "chat":
+            return readChat(gs, state.guild);
         case "reward":
-            return { claimed: await claimReward(gs, player.id, this.now()) };
+            return { claimed: await claimReward(gs, player, this.now()) };
         case "dig":
             return { item: await dig(gs, player) };
         case "sell":
@@ -46,7 +52,7 @@ export class Game {
             await endAuction(gs, player, item());
             return {};
         default:
-            throw new Rejection("bad_request", "The actions are sign-in, arrive, reward, dig, sell, bid and end.");
+            throw new Rejection("bad_request", "The actions are sign-in, arrive, chat, reward, dig, sell, bid and end.");
         }
     }
 

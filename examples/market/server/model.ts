@@ -6,17 +6,18 @@ export const PRIZE_GOLD = 500;
 export const BID_STEP = 10;
 export const KINDS = ["Sword", "Crown", "Gem", "Potion", "Ring", "Key"] as const;
 
-export interface Person {
-    id: string;
+/** Other aggregates hold only a player's id, so that the name is erased with the player. */
+export interface Profile {
     name: string;
 }
 
 export interface Player {
-    name: string;
     guild: string;
     gold: number;
     rewardDay?: number;
     items?: string[];
+    /** The texts of the player's chat messages, by key. */
+    said?: Record<string, string>;
 }
 
 export interface Item {
@@ -24,10 +25,10 @@ export interface Item {
     kind: string;
     /** The appraised value, which is only a guide for bidders. */
     worth: number;
-    owner?: Person;
+    owner?: string;
     /** The end of the auction, in milliseconds since 1970. Absent if the item is not for sale. */
     endsAt?: number;
-    bidder?: Person;
+    bidder?: string;
     price?: number;
     /** The number of changes since the item was created. */
     step?: number;
@@ -36,14 +37,15 @@ export interface Item {
 export interface Market {
     /** The ids of the items that are for sale. */
     lots?: string[];
-    /** The names of the players on the leaderboard, by id. */
-    names?: Record<string, string>;
 }
 
 export interface Guild {
-    /** Names by player id. */
-    members: Record<string, string>;
-    chat?: { from: string; text: string }[];
+    members?: string[];
+    chat?: { from: string; key: string }[];
+}
+
+export interface Chat {
+    lines: { from: string; text: string }[];
 }
 
 export const dayOf = (time: number): number => Math.floor(time / 86_400_000);

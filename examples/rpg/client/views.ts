@@ -4,7 +4,6 @@ import type { LadderArgs } from "../generated/schema.js";
 import { lettersOf, type Session, stateOf } from "./session.js";
 
 interface Goods { gold?: Int; stack?: string; count?: Int; item?: string }
-interface ChatLine { from: string; text: string }
 
 const ERASED = "(erased)";
 const list = (texts: string[]): string => texts.join(", ") || "nothing";
@@ -55,8 +54,8 @@ export async function mailbox(game: Session): Promise<string[]> {
     const lines = [
         ...await each(lettersOf(box), async (letter) => {
             const [from, contents] = [await nameOf(game, letter.key.from), await goods(game, letter)];
-            return `${from} ${letter.key.letter}: ` +
-                (letter.price ? `offers ${contents} for ${letter.price} gold` : `"${letter.text}" with ${contents}`);
+            return `${from} ${letter.key.letter}: ` + (letter.price ? `offers ${contents} for ${letter.price} gold`
+                : `"${(await game.actions.mail_read(letter.key)).result.text}" with ${contents}`);
         }),
         ...await each(box.friendRequests, async (from) => `${await nameOf(game, from)} wants to be your friend`),
         ...await each(Object.keys(box.invitations ?? {}), async (from) =>
@@ -68,16 +67,17 @@ export async function mailbox(game: Session): Promise<string[]> {
 
 export async function guild(game: Session): Promise<string[]> {
     const { guild: id, player } = await game.hero();
-    if (id === undefined || (await game.actions.profile({ player })).result.guild === undefined) {
+    const { guild: name } = (await game.actions.profile({ player })).result;
+    if (id === undefined || name === undefined) {
         return ["You are not in a guild."];
     }
-    const { name, members, chat = [] } = stateOf(await game.states.guild.get(id));
+    const { members } = stateOf(await game.states.guild.get(id));
     const roster = await each(members, async (member) => {
         const hero = await nameOf(game, member);
         const role = !hero.startsWith(ERASED) && (await game.actions.profile({ player: member })).result.role;
         return role ? `${hero} (${role})` : `${ERASED} ${member}`;
     });
-    const lines = await each(chat.slice(-10) as ChatLine[], async ({ from, text }) =>
+    const lines = await each((await game.actions.guild_chat()).result.lines, async ({ from, text }) =>
         `<${await nameOf(game, from)}> ${text}`);
     return [`${name}: ${list(roster.sort())}`, ...lines];
 }

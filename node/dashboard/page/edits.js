@@ -115,6 +115,9 @@ function leaderboard({ path }) {
       ops: (form) => [{ op: "require", path, contains: form.get("member") }, { op: "remove", path, value: form.get("member") }] }];
 }
 
+/** Removes a register, or a map with all of its members. @param {Field} field @returns {Edit[]} */
+const removal = (field) => (field.partial ? [] : [{ label: "Remove the field", inputs: [], ops: () => [unchanged(field), { op: "unset", path: field.path }] }]);
+
 /** By field type. The node turns a `set` into the operations of the field's type. @type {Record<string, (field: Field) => Edit[]>} */
 const EDITS = {
   counter, bounded_counter: counter, set, set_rw: set, list, log, leaderboard, flag, flag_ew: flag, flag_dw: flag,
@@ -122,4 +125,5 @@ const EDITS = {
 };
 
 /** @param {Field} field @returns {Edit[]} */
-export const editsOf = (field) => (field.value === undefined || isMap(field.value) ? [] : (EDITS[field.type] ?? replace)(field));
+export const editsOf = (field) => (field.value === undefined ? [] : isMap(field.value) ? (["", "map"].includes(field.type) ? removal(field) : [])
+  : EDITS[field.type]?.(field) ?? [...replace(field), ...removal(field)]);

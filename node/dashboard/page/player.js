@@ -13,6 +13,7 @@ import { lostWrite } from "./lost.js";
 import { mergedOf } from "./merged.js";
 import { directory } from "./names.js";
 import { PREFIX, idOf, isPlayerId, nameIn } from "./players.js";
+import { erasePlayer, erasureSection, exportPlayer, readErasure } from "./privacy.js";
 import { regionNames } from "./regions.js";
 import { getAll, reachable, shardOf } from "./shard.js";
 import { table } from "./table.js";
@@ -22,7 +23,7 @@ import { cancellations } from "./violations.js";
 
 /** The own aggregates whose events and timers are read. */
 const FOLLOWED = 10;
-const TIMERS = 100, LOST = 20;
+const TIMERS = 100, LOST = 20, ERASURE_POLL_MS = 2000;
 
 /** @param {string} id */
 const shardFor = (id) => (shard.isRouter ? shardOf(id) : shard.index);
@@ -83,6 +84,9 @@ export async function player(root, signal, name, showMissing) {
   /** @type {Awaited<ReturnType<typeof cancellations>>[]} */
   let canceled = [];
   let sub = isPlayerId(name) ? null : name, history = mergedOf(signal), calls = /** @type {any[]} */ ([]), busy = false, names = directory(signal);
+  /** @type {Part} */
+  let erasure = { items: [], error: "" };
+  let erasureTimer = 0;
   const pageTitle = document.title;
   const own = () => (parts.aggregates?.items ?? []).filter((item) => item.isOwn).slice(0, FOLLOWED);
 
@@ -125,7 +129,20 @@ export async function player(root, signal, name, showMissing) {
     await work().finally(() => { busy = false; });
     draw();
   }
-  const load = () => alone(() => Promise.all([follow(), bans.refresh([], { all: [subject], only: subject }, true),
+  async function followErasure() {
+    erasure = await partOf(false, async () => [await readErasure(sub ?? id, id, signal)].filter(Boolean));
+    clearTimeout(erasureTimer);
+    if (erasure.items[0]?.status === "running") erasureTimer = setTimeout(() => signal.aborted || followErasure(), ERASURE_POLL_MS);
+    draw();
+  }
+  /** @param {string} title */
+  async function erase(title) {
+    const { items: [isDone], error } = await partOf(false, async () => [await erasePlayer(sub ?? id, title, signal)]);
+    erasure.error = error;
+    draw();
+    if (isDone) await load();
+  }
+  const load = () => alone(() => Promise.all([follow(), followErasure(), bans.refresh([], { all: [subject], only: subject }, true),
     fill("rejections", lacks("audit:read"), async () => (await getAll(`/audit?subject=${subject}&kind=refusal&limit=1`, signal))
       .flatMap((page) => page.rejections ?? []).sort((a, b) => b.lastTime.localeCompare(a.lastTime))),
     fill("lost", lacks("sync:read"), async () => (await getAll(`/forks?allRegions=true&actor=${subject}`, signal)).flatMap((page) => page.imports.refused))]));
@@ -136,9 +153,9 @@ export async function player(root, signal, name, showMissing) {
   function draw() {
     if (signal.aborted) return;
     const read = Object.entries(TITLES).flatMap(([key, title]) => { const part = parts[/** @type {keyof typeof parts} */ (key)]; return part ? [{ ...part, title }] : []; });
-    const isLoading = read.length < Object.keys(TITLES).length, exists = read.some((part) => part.items.length > 0) || bans.show().length > 0 || history.hasMore();
+    const isLoading = read.length < Object.keys(TITLES).length, exists = read.some((part) => part.items.length > 0) || bans.show().length > 0 || history.hasMore() || erasure.items.length > 0;
     const empty = read.filter((part) => part.items.length === 0 && !part.error).map((part) => `no ${part.title.toLowerCase()}`), title = names.of(sub ?? id);
-    const problems = read.map((part) => part.error && h("p", { class: "warn" }, `${part.title}: ${part.error}`)), [source, elsewhere] = whereRejected(here, calls, own());
+    const problems = [...read, { ...erasure, title: "Erasure" }].map((part) => part.error && h("p", { class: "warn" }, `${part.title}: ${part.error}`)), [source, elsewhere] = whereRejected(here, calls, own());
     if (!exists && !isLoading && !busy) {
       document.title = pageTitle;
       showMissing(problems);
@@ -149,12 +166,14 @@ export async function player(root, signal, name, showMissing) {
       title && sub !== null && h("bdi", { class: "quiet", "data-key": "sub" }, PREFIX + sub), (title || sub !== null) && h("code", { class: "quiet", "data-key": "id" }, id),
       h("div", { class: "buttons aside", role: "group", "aria-label": "Actions", "data-key": "actions" },
         may("audit:read") && h("a", { class: "quiet", href: `#/audit//${encodeURIComponent(PREFIX + (sub ?? id))}` }, "Audit log"),
+        exists && mayAdminister() && [h("button", { "data-key": "export", onclick: () => exportPlayer(sub ?? id, id, title ?? sub ?? id) }, "Export …"),
+          h("button", { "data-key": "erase", onclick: () => erase(title ?? sub ?? id) }, "Erase …")],
         exists && bans.button(), h("button", { "data-key": "refresh", onclick: load }, "Refresh"))),
     bans.show(), h("div", { "data-key": "notes" }, problems, parts.rejections?.items.length === 0 && elsewhere,
       h("p", { class: "quiet" }, isLoading ? "Loading …" : empty.length > 0 && `The region ${here} has ${list(empty)} for this player.`,
         !isLoading && empty.includes("no rejected calls") && " It keeps its own rejections until a restart.",
         !mayAdminister() && " A ban is displayed only for a token with the scope admin.")),
-    section("aggregates", aggregateTable),
+    erasure.items.map(erasureSection), section("aggregates", aggregateTable),
     section("rejections", (items) => table("Rejected calls", ["Time", "Action", "Reason", "Code", "Detail"], items.map(rejectionRow)), parts.aggregates && [source, elsewhere]),
     section("timers", (items) => timerTable(items, load)),
     section("lost", (items) => [items.slice(0, LOST).map((write) => lostWrite(write)), items.length > LOST &&

@@ -86,7 +86,7 @@ static int await_record(struct gs_request *request, gs_step_fn next) {
 
 /* --- POST /state/{type}/{id}/erase --- */
 
-static int read_reason(struct gs_request *request, struct gs_slice *ret_reason, struct gs_fault *fault) {
+int gs_erasure_read_reason(struct gs_request *request, struct gs_slice *ret_reason, struct gs_fault *fault) {
     static const char *const names[] = {"reason"};
     struct gs_slice body = {0};
     struct gs_slice value = {0};
@@ -121,7 +121,7 @@ int gs_handle_erase_state(struct gs_request *request, struct gs_response *respon
     struct gs_erasure_record record = {.by = request->principal->subject, .at_ms = gs_wall_ms()};
     (void)response;
     int error = gs_request_aggregate(request, &record.type, &record.id, fault);
-    error = error != 0 ? error : read_reason(request, &record.reason, fault);
+    error = error != 0 ? error : gs_erasure_read_reason(request, &record.reason, fault);
     if (error != 0) {
         return error;
     }

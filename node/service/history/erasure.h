@@ -25,4 +25,7 @@ int gs_request_erasure_progress(const struct gs_request *request, struct gs_slic
     "signed events from before release 0.9, or of a type with \"personal\":false, still hold values in the log and " \
     "in its backups; only retention (GS_RETENTION) removes them"
 
+/* Reads the body of an erasure. The reason is in the request's arena. GS_EINVAL, or an error of parsing. */
+int gs_erasure_read_reason(struct gs_request *request, struct gs_slice *ret_reason, struct gs_fault *fault);
+
 #endif

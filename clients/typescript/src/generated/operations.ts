@@ -131,6 +131,14 @@ export interface Operations {
     /** Suspend a failed region until it returns: `POST /peers/{region}/suspend`. */
     suspendPeer: { arguments: { region: string; stopped?: "true" | "false" | undefined; force?: "true" | "false"
         | undefined; prefer?: string | undefined }; result: Api.Suspension };
+    /** Preview a player's erasure, or get its progress: `GET /players/{player}/erase`. */
+    getPlayerErasure: { arguments: { player: string; prefer?: string | undefined }; result: Api.PlayerErasure };
+    /** Erase a player in all regions: `POST /players/{player}/erase`. */
+    erasePlayer: { arguments: { player: string; wait?: number | undefined; prefer?: string | undefined;
+        body: Api.EraseRequest }; result: Api.PlayerErasure };
+    /** Export a player's data: `GET /players/{player}/export`. */
+    exportPlayer: { arguments: { player: string; cursor?: string | undefined; prefer?: string | undefined };
+        result: Api.PlayerExport };
     /** Get a public aggregate: `GET /public/{type}/{id}`. */
     getPublic: { arguments: { type: Api.Name; id: Api.Name; ifNoneMatch?: string | undefined; fields?: string | string[]
         | undefined; prefer?: string | undefined }; result: Api.PublicState | undefined };
@@ -376,6 +384,9 @@ export const ROUTES = {
     getPeers: ["GET", "/peers", [], ["Prefer"], false],
     retirePeer: ["POST", "/peers/{region}/retire", ["stopped"], ["Prefer"], true],
     suspendPeer: ["POST", "/peers/{region}/suspend", ["stopped", "force"], ["Prefer"], false],
+    getPlayerErasure: ["GET", "/players/{player}/erase", [], ["Prefer"], false],
+    erasePlayer: ["POST", "/players/{player}/erase", [], ["Wait", "Prefer"], true],
+    exportPlayer: ["GET", "/players/{player}/export", ["cursor"], ["Prefer"], false],
     getPublic: ["GET", "/public/{type}/{id}", ["fields"], ["If-None-Match", "Prefer"], false],
     getPublicEntries: ["GET", "/public/{type}/{id}/entries", ["path", "from", "limit", "top", "around", "n", "members",
         "separator", "minScore", "maxScore", "last", "order", "cursor", "since"], ["If-None-Match", "Prefer"], false],

@@ -208,6 +208,15 @@ export type Peer = { region: Region; address: string; state: "alive" | "suspect"
     addresses: string[]; version: string | null; notice: string | null; enforcesSchemas?: boolean; location: string
     | null; roundTripMs: number | null; lag: { events: Count; bytes: Count; seconds: number }; vector: VectorClock };
 export type Peers = { peers: Peer[] };
+export type PlayerErasure = { player: string; region: Region; needsAllShards?: boolean; status: "present" | "running"
+    | "retained" | "completed"; unsealedEvents: Count; erasures: Array<{ reason: string; erasedBy: string;
+    erasedAt: Time }>; own: Array<{ aggregateType: Name; aggregateId: Name; removal: "erase" | "delete";
+    blocksSignUp?: boolean; status: "present" | "running" | "retained" | "completed"; waitsFor?: string;
+    awaitedRegions?: Region[]; unsealedEvents?: Count; needsAllShards?: boolean }>; shared: Array<{ aggregateType: Name;
+    aggregateId: Name }>; gaps: string[] };
+export type PlayerExport = { player: string; region: Region; needsAllShards?: boolean; shared: Array<{
+    aggregateType: Name; aggregateId: Name }>; gaps: string[]; parts: Array<StateExport | SubjectExport>; next: string
+    | null };
 export type Pointer = string;
 export type Problem = { type: string; title: string; status: number; code: ProblemCode; detail: string; field?: string;
     line?: number; traceback?: string; output?: string; requestId: string; reason?: string; currentVersion?: Count;

@@ -11,6 +11,8 @@ function run(ctx, args)
   heroes.check_name(ctx, args.name)
   if guilds.of(ctx, hero) then ctx.reject("already_in_a_guild") end
   inventory.take(ctx, hero, {gold = ctx.data("settings").guild_fee.value})
-  heroes.set(ctx, hero, "guild", ctx.create("guild", {name = args.name, leader = ctx.player, members = {ctx.player}}))
+  local id = ctx.create("guild", {founder = ctx.player, leader = ctx.player, members = {ctx.player}})
+  heroes.set(ctx, hero, "guild", id)
+  ctx.change("outbox", hero.id, {{op = "set", path = {"guildNames", id}, value = args.name}})
   return {guild = hero.guild}
 end

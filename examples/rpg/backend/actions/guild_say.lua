@@ -10,5 +10,6 @@ function run(ctx, args)
   guilds.authorize(ctx, hero, guilds.MEMBER)
   if ctx.now < (hero.spokeAt or 0) + durations.chat_pause then ctx.reject("too_fast") end
   heroes.set(ctx, hero, "spokeAt", ctx.now)
-  ctx.change("guild", hero.guild, {{op = "append", path = "/chat", value = {from = ctx.player, text = args.text}}})
+  ctx.change("guild", hero.guild, {{op = "append", path = "/chat", value = {from = ctx.player, at = ctx.now}}})
+  ctx.change("outbox", hero.id, {{op = "append", path = "/chat", value = {at = ctx.now, text = args.text}}})
 end

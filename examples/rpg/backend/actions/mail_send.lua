@@ -6,6 +6,11 @@ local mail = require("mail")
 ---@param args MailSendArgs
 ---@return MailSendResult
 function run(ctx, args)
-  local letter = {text = args.text, gold = args.gold, stack = args.stack, count = args.count, item = args.item}
-  return {letter = mail.send(ctx, heroes.lock(ctx), args.to, letter)}
+  local hero = heroes.lock(ctx)
+  local letter = {text = "", gold = args.gold, stack = args.stack, count = args.count, item = args.item}
+  local number = mail.send(ctx, hero, args.to, letter)
+  if args.text ~= "" then
+    ctx.change("outbox", hero.id, {{op = "set", path = {"letters", args.to, number}, value = args.text}})
+  end
+  return {letter = number}
 end

@@ -2,6 +2,7 @@
 local energy = require("energy")
 local guilds = require("guilds")
 local heroes = require("heroes")
+local texts = require("texts")
 
 local ROLES = {[guilds.MEMBER] = "member", [guilds.OFFICER] = "officer", [guilds.LEADER] = "leader"}
 
@@ -13,7 +14,7 @@ function run(ctx, args)
   local guild = guilds.of(ctx, hero)
   return {
     name = hero.name,
-    guild = guild and guild.name,
+    guild = guild and ((texts.of(ctx, guild.founder).guildNames or {})[hero.guild] or "Unnamed guild"),
     role = guild and ROLES[guilds.rank(guild, args.player)],
     energy = args.player == ctx.player and energy.left(ctx, hero) or nil,
   }

@@ -13,6 +13,7 @@ function run(ctx, args)
   local hero = ctx.create("hero", {player = ctx.player, name = args.name, gold = gold})
   ctx.change("account", ctx.player, {{op = "set", path = "/hero", value = hero}})
   ctx.change("mailbox", hero, {{op = "set", path = "/player", value = ctx.player}})
+  ctx.change("outbox", hero, {{op = "set", path = "/player", value = ctx.player}})
   ctx.schedule("hero", hero, "offers", "trade_expire", {}, ctx.now + durations.trade_offer)
   return {hero = hero}
 end

@@ -2,6 +2,7 @@
 --
 -- A mailbox has no home, so every region can deliver to it. A letter is stored at /letters/SENDER/NUMBER. It is written
 -- under the lock of the sender's hero, never edited, and removed under the lock of the recipient's hero.
+-- Its `text` is only ever the game's own. A player's words are in the sender's outbox (texts.lua).
 local heroes = require("heroes")
 local inventory = require("inventory")
 local sets = require("sets")
@@ -64,11 +65,16 @@ function mail.remove(ctx, hero, from, number)
   ctx.change("mailbox", hero.id, {{op = "unset", path = {"letters", from, number}}})
 end
 
+-- Rejects the call if the mailbox has no such letter.
+---@param ctx Context
+function mail.find(ctx, mailbox_id, from, number)
+  return letters_from(ctx, mailbox_id, from)[number] or ctx.reject("no_such_letter")
+end
+
 -- Removes a letter from the locked hero's mailbox, and returns it.
 ---@param ctx Context
 function mail.take(ctx, hero, from, number)
-  local letter = letters_from(ctx, hero.id, from)[number]
-  if not letter then ctx.reject("no_such_letter") end
+  local letter = mail.find(ctx, hero.id, from, number)
   mail.remove(ctx, hero, from, number)
   return letter
 end

@@ -1,3 +1,6 @@
+-- A hero has its player's id, so `globalstate erase --player` removes it. Keep names and texts here, and store only
+-- player ids in shared aggregates. An erased id cannot be used again; if players may return, let an account point to a
+-- hero from ctx.create.
 local heroes = {}
 
 ---Returns the caller's hero, which is empty before the first write.

@@ -1,0 +1,135 @@
+/players/{player}/export:
+  parameters:
+    - &player {name: player, in: path, required: true, description: "The player id, or the `sub` claim of the player's token, percent-encoded.", schema: {type: string, minLength: 1, maxLength: 256}, example: ada}
+  get:
+    operationId: exportPlayer
+    x-current-state: true
+    tags: [operations]
+    x-scope: admin
+    x-aggregates: unrestricted
+    summary: Export a player's data
+    description: >-
+      Returns the exports of the player's own aggregates and subject, and lists the shared aggregates. A page ends
+      after 16 MiB, so most players need one request. Continue until `next` is null.
+    parameters:
+      - name: cursor
+        in: query
+        description: The `next` value of the previous page.
+        schema: {type: string, pattern: "^[A-Za-z0-9_.:/-]*~[A-Za-z0-9_.:-]*$"}
+    responses:
+      "200":
+        description: A page of the player's data.
+        content: {application/json: {schema: {$ref: "#/components/schemas/PlayerExport"}}}
+    x-problems: [not_found, index_not_ready, not_indexed, too_large]
+/players/{player}/erase:
+  parameters: [*player]
+  get:
+    operationId: getPlayerErasure
+    x-current-state: true
+    tags: [operations]
+    x-scope: admin
+    x-aggregates: unrestricted
+    summary: Preview a player's erasure, or get its progress
+    description: >-
+      Lists the player's own and shared aggregates, and reports this region's progress. An aggregate belongs to a player
+      if its id or its `read` rules name the player, and its access rules name nobody else. The rule `id` allows further
+      readers. The lists of an erasure replicate, and are retained permanently.
+    responses:
+      "200":
+        description: The player's aggregates and erasures.
+        content: {application/json: {schema: {$ref: "#/components/schemas/PlayerErasure"}}}
+    x-problems: [not_found, index_not_ready, not_indexed, too_large]
+  post:
+    operationId: erasePlayer
+    x-current-state: true
+    tags: [operations]
+    x-scope: admin
+    x-aggregates: unrestricted
+    summary: Erase a player in all regions
+    description: >-
+      Erases the player's own aggregates and subject, and changes no shared aggregate. Repeat the request if it fails.
+      If the player has signed up again since an erasure with the same reason, the request is rejected.
+    parameters:
+      - {$ref: "#/components/parameters/Wait"}
+    requestBody:
+      required: true
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/EraseRequest"}
+          example: {reason: "deletion request, ticket 4711"}
+    responses:
+      "200":
+        description: The player is erased in this region, and the erasure is being replicated to the other regions.
+        content: {application/json: {schema: {$ref: "#/components/schemas/PlayerErasure"}}}
+    x-problems: [not_found, index_not_ready, not_indexed, too_large, home_unreachable, region_retired, draining, starting, store_outcome_unknown]
+
+PlayerExport:
+  type: object
+  additionalProperties: false
+  required: [player, region, shared, gaps, parts, next]
+  properties:
+    player: &playerId {type: string, description: "The player id."}
+    region: {$ref: "#/components/schemas/Region"}
+    needsAllShards: &shards {type: boolean, description: "Present and true with shards. The response covers one shard, so send the request to each."}
+    shared: &shared
+      type: array
+      description: The other aggregates that the player has written to, or whose id names the player.
+      items:
+        type: object
+        additionalProperties: false
+        required: [aggregateType, aggregateId]
+        properties:
+          aggregateType: {$ref: "#/components/schemas/Name"}
+          aggregateId: {$ref: "#/components/schemas/Name"}
+    gaps: &gaps {type: array, description: "Sentences that say what the response cannot cover, as after retention or a split.", items: {type: string}}
+    parts:
+      type: array
+      description: The pages of each own aggregate's export, and then those of the subject's. Ignore their `next`.
+      items: {oneOf: [{$ref: "#/components/schemas/StateExport"}, {$ref: "#/components/schemas/SubjectExport"}]}
+    next: {type: string, nullable: true, description: "The `cursor` value for the next page, or null on the last page."}
+PlayerErasure:
+  type: object
+  additionalProperties: false
+  required: [player, region, status, unsealedEvents, erasures, own, shared, gaps]
+  properties:
+    player: *playerId
+    region: {$ref: "#/components/schemas/Region"}
+    needsAllShards: *shards
+    status: &status
+      type: string
+      enum: [present, running, retained, completed]
+      description: >-
+        `present` if this region has data that no erasure covers. Otherwise the progress, as for an aggregate. The
+        player has the first of these values that an own aggregate or the subject has.
+    unsealedEvents: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The sum over the own aggregates. Unless it is 0, the erasure ends as `retained`."}
+    erasures:
+      type: array
+      items:
+        type: object
+        additionalProperties: false
+        required: [reason, erasedBy, erasedAt]
+        properties:
+          reason: {type: string}
+          erasedBy: {type: string}
+          erasedAt: {$ref: "#/components/schemas/Time"}
+    own:
+      type: array
+      items:
+        type: object
+        additionalProperties: false
+        required: [aggregateType, aggregateId, removal, status]
+        properties:
+          aggregateType: {$ref: "#/components/schemas/Name"}
+          aggregateId: {$ref: "#/components/schemas/Name"}
+          removal:
+            type: string
+            enum: [erase, delete]
+            description: "`delete` for a volatile aggregate, and for an account that has only ever held the ids of own aggregates."
+          blocksSignUp: {type: boolean, description: "Present and true if the erased id is the player's, who can then never have this aggregate again."}
+          status: *status
+          waitsFor: {type: string, description: "As in the progress of the aggregate's erasure."}
+          awaitedRegions: {type: array, items: {$ref: "#/components/schemas/Region"}}
+          unsealedEvents: {$ref: "#/components/schemas/Count"}
+          needsAllShards: {type: boolean, description: "Present and true after a split. Send this aggregate's erasure to every shard."}
+    shared: *shared
+    gaps: *gaps
