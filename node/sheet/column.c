@@ -230,7 +230,19 @@ bool gs_sheet_column_is_nothing(const struct gs_sheet_column *column, const stru
     return cell->kind == GS_SHEET_TYPED && !column->is_literal && !is_json && gs_spelled_is_null(cell->text);
 }
 
+void gs_sheet_column_declare(struct gs_sheet_column *column, struct gs_sheet_type type) {
+    const enum gs_sheet_kind values = type.kind == GS_SHEET_LIST ? type.element : type.kind;
+    column->kind = type.kind;
+    column->element = type.element;
+    column->is_likely = false;
+    column->is_literal = type.kind == GS_SHEET_TEXT;
+    column->has_numbers = values == GS_SHEET_NUMBER || values == GS_SHEET_INTEGER;
+}
+
 bool gs_sheet_column_has_value(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell) {
+    if (column->is_verbatim && cell->whole.length > 0) {
+        return true;
+    }
     return cell->kind == GS_SHEET_EMPTY ? cell->padded.length > 0 && column->kind == GS_SHEET_TEXT
                                         : !gs_sheet_column_is_nothing(column, cell);
 }
@@ -462,7 +474,7 @@ static int write_number(const struct gs_sheet_column *column, const struct gs_sh
     if (number.currency[0] != '\0' && strcmp(number.currency, column->currency) != 0) {
         return reject(cell, "has a different currency than the first amount in the column", problem);
     }
-    if (column->kind == GS_SHEET_INTEGER) {
+    if (column->kind == GS_SHEET_INTEGER || column->element == GS_SHEET_INTEGER) {
         if (!number.is_whole) {
             return reject(cell, "is not a whole number", problem);
         }
@@ -473,6 +485,15 @@ static int write_number(const struct gs_sheet_column *column, const struct gs_sh
         return reject(cell, "is outside the range of exact integers (-2^63 to 2^63 - 1)", problem);
     }
     gs_buffer_text(out, number.text);
+    return 0;
+}
+
+static int write_switch(const struct gs_sheet_cell *cell, struct gs_buffer *out, struct gs_problem *problem) {
+    bool on = false;
+    if (!gs_spelled_answer_read(cell->text, &on)) {
+        return reject(cell, "is neither true nor false", problem);
+    }
+    gs_buffer_text(out, on ? "true" : "false");
     return 0;
 }
 
@@ -494,13 +515,19 @@ static char find_separator(struct gs_slice text) {
 static int write_element(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell, struct gs_slice item,
                          struct gs_buffer *out, struct gs_problem *problem) {
     gs_buffer_text(out, out->failed != 0 || out->bytes[out->length - 1] == '[' ? "" : ",");
+    const struct gs_sheet_cell element = {.kind = GS_SHEET_TYPED, .text = item};
     if (column->has_numbers) {
-        return write_number(column, &(struct gs_sheet_cell){.kind = GS_SHEET_TYPED, .text = item}, out, problem);
+        return memchr(item.bytes, ' ', item.length) != NULL
+                   ? reject(cell, "has a space within an element; separate the numbers with , ; or |", problem)
+                   : write_number(column, &element, out, problem);
+    }
+    if (column->element == GS_SHEET_SWITCH) {
+        return write_switch(&element, out, problem);
     }
     if (item.bytes[0] == '"') {
         return reject(cell, "has a quoted element; write the list as JSON: [\"a, b\",\"c\"]", problem);
     }
-    if (gs_spelled_needs_apostrophe(item)) {
+    if (column->element != GS_SHEET_TEXT && gs_spelled_needs_apostrophe(item)) {
         return reject(
             cell,
             "has an element that may not be text; write the list as JSON, [\"7\"] or [7], or specify --numbers COLUMN",
@@ -547,15 +574,6 @@ static int write_json(const struct gs_sheet_cell *cell, struct gs_buffer *out, s
     return error == 0 ? 0 : reject(cell, "is not valid JSON", problem);
 }
 
-static int write_switch(const struct gs_sheet_cell *cell, struct gs_buffer *out, struct gs_problem *problem) {
-    bool on = false;
-    if (!gs_spelled_answer_read(cell->text, &on)) {
-        return reject(cell, "is neither true nor false", problem);
-    }
-    gs_buffer_text(out, on ? "true" : "false");
-    return 0;
-}
-
 static int write_date(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell, struct gs_buffer *out,
                       struct gs_problem *problem) {
     char date[GS_SPELLED_MAX];
@@ -594,6 +612,11 @@ int gs_sheet_column_write(const struct gs_sheet_column *column, const struct gs_
     struct gs_slice text = cell->text;
     if (cell->kind == GS_SHEET_JSON) {
         gs_buffer_append(out, text.bytes, text.length);
+        return 0;
+    }
+    if (column->is_verbatim) {
+        text = cell->whole.length > 0 ? cell->whole : text;
+        gs_json_write_string(text.bytes, text.length, out);
         return 0;
     }
     if (cell->padded.length > 0 && column->kind == GS_SHEET_TEXT) {

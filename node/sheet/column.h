@@ -19,6 +19,12 @@ enum gs_sheet_kind {
     GS_SHEET_VALUE   /* Any JSON value, which is used unchanged. */
 };
 
+/* A type that a header declares. */
+struct gs_sheet_type {
+    enum gs_sheet_kind kind;
+    enum gs_sheet_kind element; /* The type of a list's elements. */
+};
+
 /* An example cell that is evidence for a format. */
 struct gs_sheet_example {
     uint64_t line; /* The cell's line, or 0 if no such cell was found. */
@@ -26,8 +32,10 @@ struct gs_sheet_example {
 };
 
 struct gs_sheet_column {
-    enum gs_sheet_kind kind; /* The requested type. gs_sheet_column_decide replaces it with the final type. */
-    bool is_literal;         /* The text is used verbatim, without converting dates or numbers. */
+    enum gs_sheet_kind kind;    /* The requested type. gs_sheet_column_decide replaces it with the final type. */
+    enum gs_sheet_kind element; /* The declared type of a list's elements. */
+    bool is_literal;            /* The text is never converted to a date or a number. */
+    bool is_verbatim;           /* In addition, spaces, apostrophes and the notations for null remain part of it. */
     bool is_likely;   /* `kind` is only a hint from other aggregates, which explicitly typed cells can override. */
     bool has_numbers; /* The user has declared the cells, or the list elements, to be numbers. */
     bool is_guessed;  /* The type was inferred from the cells alone. */
@@ -83,6 +91,8 @@ struct gs_sheet_locale {
     bool has_mark[2];
 };
 
+/* Gives the column a type, before it has cells. */
+void gs_sheet_column_declare(struct gs_sheet_column *column, struct gs_sheet_type type);
 /* Adds a cell to the column's statistics. */
 void gs_sheet_column_see(struct gs_sheet_column *column, const struct gs_sheet_cell *cell, uint64_t line);
 /* Adds a fully scanned column's evidence about the file's locale to `locale`. */

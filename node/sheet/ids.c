@@ -159,23 +159,29 @@ static const char *why_changed(const struct gs_sheet_ids *ids, struct gs_slice i
     return NULL;
 }
 
-int gs_sheet_ids_check(const struct gs_sheet_ids *ids, const struct gs_sheet_cell *cell, struct gs_problem *problem) {
-    struct gs_slice id = gs_sheet_id(cell);
-    if (id.length == 0) {
-        return gs_problem_set(problem, GS_EINVAL, "", "%s",
-                              cell->text.bytes == NULL ? "has no id member (select one with --id)" : "has no id");
-    }
-    const char *why = is_open(ids, cell) ? why_changed(ids, id) : NULL;
-    if (why != NULL) {
-        return reject(id, why, problem);
-    }
+bool gs_sheet_id_is_valid(struct gs_slice id) {
     bool is_valid = id.length <= ID_BYTES_MAX;
     for (size_t i = 0; is_valid && i < id.length; i++) {
         uint8_t c = id.bytes[i];
         is_valid = (c >= '0' && c <= '9') || ((c | 32) >= 'a' && (c | 32) <= 'z') || gs_sheet_is_among(c, "_.:-");
     }
-    if (!is_valid) {
-        return reject(id, "must have at most 128 characters from A-Z a-z 0-9 _ . : -", problem);
+    return is_valid;
+}
+
+int gs_sheet_ids_check(const struct gs_sheet_ids *ids, const struct gs_sheet_cell *cell, struct gs_problem *problem) {
+    struct gs_slice id = gs_sheet_id(cell);
+    if (id.length == 0) {
+        return gs_problem_set(problem, GS_EINVAL, "", "%s",
+                              cell->text.bytes == NULL ? "has no id member (select one with --id)"
+                                                       : "has no id; add one, or begin a comment with #");
+    }
+    const char *why = is_open(ids, cell) ? why_changed(ids, id) : NULL;
+    if (why != NULL) {
+        return reject(id, why, problem);
+    }
+    if (!gs_sheet_id_is_valid(id)) {
+        return reject(id, "must have at most 128 characters from A-Z a-z 0-9 _ . : -; a comment begins with #",
+                      problem);
     }
     uint64_t wanted = hash(id);
     if (ids->hash_count > 0 && bsearch(&wanted, ids->hashes, ids->hash_count, sizeof wanted, compare) != NULL) {

@@ -36,6 +36,8 @@ void gs_sheet_ids_decide(struct gs_sheet_ids *ids);
 int gs_sheet_ids_check(const struct gs_sheet_ids *ids, const struct gs_sheet_cell *cell, struct gs_problem *problem);
 void gs_sheet_ids_close(struct gs_sheet_ids *ids);
 
+/* True if the text has only the characters of an id, and not too many. */
+bool gs_sheet_id_is_valid(struct gs_slice id);
 /* True if the id is a word such as "Total" or "Sum", which labels a spreadsheet's row of totals. */
 bool gs_sheet_id_is_total(struct gs_slice id);
 

@@ -19,6 +19,7 @@ struct gs_sheet_cell {
     enum gs_sheet_cell_kind kind;
     struct gs_slice text;   /* UTF-8; valid until the next row is read */
     struct gs_slice padded; /* The untrimmed text of a quoted cell with surrounding spaces; otherwise empty. */
+    struct gs_slice whole;  /* The CSV cell as it is written, without its quotes; empty if an option says so. */
 };
 
 struct gs_sheet_row {

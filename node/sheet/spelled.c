@@ -14,13 +14,14 @@ static const char *const switches[] = {
     "prawda", "FAŁSZ", "pravda", "nepravda", "igaz",   "hamis", "ИСТИНА",    "ЛОЖЬ",  "DOĞRU", "YANLIŞ",
 };
 static const char *const answers[] = {
-    "yes", "no", "y",  "n",   "ja", "nein", "j", "n", "oui", "non", "sí", "no",
-    "si",  "no", "on", "off", "1",  "0",    "x", "-", "✓",   "✗",   "t",  "f",
+    "yes", "no", "y", "n", "ja", "nein", "j", "n",   "oui", "non", "sí",  "no", "si",  "no", "on", "off",  "1",
+    "0",   "x",  "-", "✓", "✗",  "t",    "f", "sim", "não", "да",  "нет", "Да", "Нет", "是", "否", "はい", "いいえ",
 };
 
 static bool find(struct gs_slice text, const char *const *words, size_t count, bool *ret_on) {
-    for (size_t i = 0; i < count; i++) {
-        if (strlen(words[i]) == text.length && strncasecmp(words[i], (const char *)text.bytes, text.length) == 0) {
+    for (size_t i = 0; text.length > 0 && i < count; i++) {
+        if (((uint8_t)words[i][0] | 32) == (text.bytes[0] | 32) && strlen(words[i]) == text.length &&
+            strncasecmp(words[i], (const char *)text.bytes, text.length) == 0) {
             *ret_on = i % 2 == 0;
             return true;
         }

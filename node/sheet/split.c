@@ -212,6 +212,10 @@ static void finish(struct gs_sheet_splitter *splitter, const struct attempt *att
         cell->text = cell->text.length > 0 && cell->text.bytes[0] == '\'' ? cell->text : gs_sheet_trim(cell->text);
         bool is_null = !was_escaped && gs_slice_is(cell->text, "\\N"); /* as databases write it */
         bool is_nothing = is_null || (splitter->nothing != NULL && gs_slice_is(cell->text, splitter->nothing));
+        const bool is_told = is_null ? splitter->dialect == GS_SHEET_DATABASE ||
+                                           (splitter->nothing != NULL && strcmp(splitter->nothing, "\\N") == 0)
+                                     : is_nothing;
+        cell->whole = is_told ? (struct gs_slice){0} : whole;
         splitter->has_null |= is_null;
         cell->kind = cell->text.length > 0 && !is_nothing ? GS_SHEET_TYPED : GS_SHEET_EMPTY;
         if ((is_quoted || splitter->dialect == GS_SHEET_DATABASE) && !is_nothing && whole.length != cell->text.length) {

@@ -73,7 +73,8 @@ static void test_rows(void **state) {
     check_rows("title\n;;\nID ;a\nx;1;;\n", NULL, "4:x|1||\n");
     check_rows("id,a\nx,\"1\"\"2\"\"\"\ny,\"a\r\nb\"\nz,3\n", NULL, "2:x|1\"2\"\n3:y|a\r\nb\n5:z|3\n");
     check_rows("id,a\nx, \"1,2\" \n", NULL, "2:x|1,2\n");
-    check_rows("id,a\nx\ny,1", NULL, "2!has 1 cell, the header has 2: a separator is missing\n3:y|1\n");
+    check_rows("id,a\nx\ny,1", NULL,
+               "2!has 1 cell, the header has 2: a separator is missing; a heading begins with #\n3:y|1\n");
     check_rows("id,a,b\nx,1", NULL, "2!has 2 cells, the header has 3: the file may be truncated here\n");
     check_rows("", NULL, "the file is empty");
     check_rows("a,b\n1,2\n", NULL,
@@ -87,7 +88,8 @@ static void test_headers(void **state) {
                "2:x|1\n3!is the header of another table, which is not imported; save that table as a separate file\n");
     check_rows("id,a\nx,id\n", NULL, "2:x|id\n");
     check_rows("id,a,b,\n,,c,d\nx,1,2,3\n", NULL, "3:x|1|2|3\n");
-    check_rows("id,a,b\n,kg,m\nx,1,2\n", NULL, "2:|kg|m\n3:x|1|2\n"); /* units: a row without an id */
+    check_rows("id,a,b\n,kg,m\nx,1,2\n", NULL, "3:x|1|2\n"); /* units */
+    check_rows("id,a\nstring,int\n# x,1\n// y\nRare ones,\nz,2\n#REF!,3\n", NULL, "6:z|2\n7:#REF!|3\n");
     check_rows("id,a\nx,\\N\n", NULL, "2:x|\\N\n");
 }
 
@@ -98,56 +100,26 @@ static void test_broken_quotes(void **state) {
                "2!text follows a closing quote; inside a quoted cell, a quote must be doubled\n3:y|2\n4:z|3\n");
     check_rows("id,a\n\"x,1\ny,2\n", NULL, "2!a quote is opened and never closed\n3:y|2\n");
     check_rows("id,a\nx,\0\ny,2\n", NULL, "2!contains a zero byte, which is not valid in text\n3:y|2\n");
-    check_rows("id,\xc3\xa4\nx,\xff\ny,2\n", NULL, "2!contains bytes that are invalid in the file's encoding\n3:y|2\n");
 }
+
+#define REMEDIES "; save the file as CSV UTF-8, or name its encoding, as in --encoding "
 
 static void test_encodings(void **state) {
     (void)state;
     check_rows("\xef\xbb\xbfid,a\nx,\xc3\xbc\n", NULL, "2:x|ü\n");
     check_rows("\xff\xfei\0d\0,\0a\0\n\0x\0,\0\xfc\0\n\0", NULL, "2:x|ü\n");
     check_rows("\xfe\xff\0i\0d\0,\0a\0\n\0x\0,\0\xfc", NULL, "2:x|ü\n");
-    check_rows("i\0d\0,\0a\0\n\0x\0,\0\xfc\0\n\0", NULL, "2:x|ü\n");
+    check_rows("i\0d\0,\0a\0\n\0x\0,\0\xfc\0\n\0", "UTF-16LE", "2:x|ü\n");
+    check_rows("i\0d\0\n\0x\0", NULL, "line 1 is not UTF-8" REMEDIES "UTF-16LE");
     check_rows("\xff\xfei\0d\0,\0a\0\n\0x\0,\0\x3d\xd8\0\xdey\0\n\0", NULL, "2:x|😀y\n");
-    check_rows("id,a\nx,M\xfcller\n", NULL, "2:x|Müller\n"); /* Windows */
-    check_rows("id,a\nx,M\x81ller\n", NULL, "2:x|Müller\n"); /* DOS */
-    check_rows("id,a\nx,Dvo\xf8\xe1k, \"Ji\xf8\xed\"\n", NULL,
-               "2!has 3 cells, the header has 2: an unquoted cell contains a separator\n");
-    check_rows("id;a\nx;\xd1\xfa\xe5\xf8\xfc \xe5\xf9\xb8, \xde\xeb\xff\n", NULL, "2:x|Съешь ещё, Юля\n");
-    check_rows("id;a\nx;\xf3\xdf\xc5\xdb\xd8 \xc5\xdd\xa3, \xe0\xcc\xd1\n", NULL, "2:x|Съешь ещё, Юля\n"); /* KOI8-R */
-    check_rows("id,a\nx,Paw\xb3owski\n", NULL, "2:x|Pawłowski\n");
-    check_rows("id,a\nx,Jos\xe9 Mu\xf1oz\n", NULL, "2:x|José Muñoz\n");
-    check_rows("id,a\nx,H\xe9l\xe8ne\n", NULL,
-               "the file's encoding is ambiguous: the text may be \"Hélène\" (--encoding WINDOWS-1252) or \"Hélčne\" "
-               "(--encoding WINDOWS-1250)");
+    check_rows("id,\xc3\xa4\rx,y\rz,M\xfcller\r", NULL, "line 3 is not UTF-8" REMEDIES "WINDOWS-1252, CP932 or GBK");
+    check_rows("id,a\nx,\xc3", "UTF-8", "line 2 is not UTF-8" REMEDIES "WINDOWS-1252, CP932 or GBK");
+    check_rows("id,a\nx,\x81\n", "CP1252", "line 2 is not CP1252" REMEDIES "WINDOWS-1252, CP932 or GBK");
     check_rows("id,a\nx,H\xe9l\xe8ne\n", "windows-1252", "2:x|Hélène\n");
-    check_rows("id;a\nx;\xd3\xed\xdd \xc3\xcd\xe3\xcf\n", NULL, "2:x|سيف أحمد\n"); /* Arabic */
-    check_rows("id;a\nx;\xe3\xe5\xe3\n", NULL,
-               "the file's encoding is ambiguous: the text may be \"гег\" (--encoding WINDOWS-1251) or \"γεγ\" "
-               "(--encoding WINDOWS-1253)");
-    check_rows("id;a\nx;\xcf\xd0\xc8\xc2\xc5\xd2\n", NULL,
-               "the file's encoding is ambiguous: the text may be \"ПРИВЕТ\" (--encoding WINDOWS-1251) or \"دذبآإز\" "
-               "(--encoding WINDOWS-1256)");
-    check_rows("id,a\nx,\x83G\x83"
-               "C\x83_\n",
-               NULL,
-               "the file is not UTF-8 and its encoding cannot be detected; save it as CSV UTF-8, or specify the "
-               "encoding, such as --encoding WINDOWS-1252, SHIFT_JIS or GBK");
-    check_rows("id,a\nx,\x83G\x83"
-               "C\x83_\n",
-               "SHIFT_JIS", "2:x|エイダ\n");
-}
-
-/* English has few letters that tell, but signs: quotes, dashes, currencies. */
-static void test_signs(void **state) {
-    (void)state;
-    check_rows("id,a\nx,it\x92s\n", NULL, "2:x|it’s\n");
-    check_rows("id,a\nx,\x93so\x94 \x96 5 \x80\n", NULL, "2:x|“so” – 5 €\n");
-    check_rows("id,a\nx,Pok\xe9mon\x99\n", NULL, "2:x|Pokémon™\n");
-    check_rows("id,a\nx,\xa3\x35\n", NULL, "2:x|£5\n");
-    check_rows("id,a\nx,wait\x85\n", NULL, "2:x|wait…\n");
-    check_rows("id,a\nx,coraz\x97n\n", NULL,
-               "the file's encoding is ambiguous: the text may be \"coraz—n\" (--encoding WINDOWS-1252) or \"corazón\" "
-               "(--encoding MACINTOSH)");
+    check_rows("\xef\xbb\xbfid,a\nx,\xc3\xbc\n", "windows-1252", "2:x|ü\n");
+    check_rows("id,a\nx,\x8b|\n", "SHIFT_JIS", "2:x|弓\n");
+    check_rows("id,a\nx,\xe0\xe1", "CP1255", "2:x|אב\n"); /* the converter holds the last letter back */
+    check_rows("id\n", "none", "unknown encoding \"none\"; `iconv -l` lists the supported encodings");
 }
 
 static void test_objects(void **state) {
@@ -440,11 +412,11 @@ static void test_ids(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_rows),      cmocka_unit_test(test_headers),    cmocka_unit_test(test_broken_quotes),
-        cmocka_unit_test(test_encodings), cmocka_unit_test(test_objects),    cmocka_unit_test(test_signs),
-        cmocka_unit_test(test_long_file), cmocka_unit_test(test_every_edge), cmocka_unit_test(test_endless_row),
-        cmocka_unit_test(test_numbers),   cmocka_unit_test(test_dates),      cmocka_unit_test(test_columns),
-        cmocka_unit_test(test_garbled),   cmocka_unit_test(test_ids),
+        cmocka_unit_test(test_rows),       cmocka_unit_test(test_headers),     cmocka_unit_test(test_broken_quotes),
+        cmocka_unit_test(test_encodings),  cmocka_unit_test(test_objects),     cmocka_unit_test(test_long_file),
+        cmocka_unit_test(test_every_edge), cmocka_unit_test(test_endless_row), cmocka_unit_test(test_numbers),
+        cmocka_unit_test(test_dates),      cmocka_unit_test(test_columns),     cmocka_unit_test(test_garbled),
+        cmocka_unit_test(test_ids),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -51,7 +51,8 @@ static int export_all(struct gs_schema_session *session) {
 /* Returns the first given option among those of generate, whose help says so, or among the others. */
 static const char *first_given(const struct gs_option *options, bool of_generate) {
     for (const struct gs_option *option = options; option->name != NULL; option++) {
-        if (option->given > 0 && (strncmp(option->help, "generate:", strlen("generate:")) == 0) == of_generate) {
+        if (option->given > 0 && strcmp(option->name, "encoding") != 0 &&
+            (strncmp(option->help, "generate:", strlen("generate:")) == 0) == of_generate) {
             return option->name;
         }
     }
@@ -74,6 +75,8 @@ int gs_cli_schema(int argc, char **argv) {
          .flag = &session.accepts_changed_types},
         {"contradictions", "apply, rollback: with --strict, accept stored data that contradicts a schema",
          .flag = &session.accepts_contradictions},
+        {"encoding", "apply, generate: encoding of the tables that are not UTF-8, such as WINDOWS-1252",
+         .value = &session.encoding},
         gs_option_url(&session.shards, GS_URL_HELP),
         gs_option_token_file(&session.shards, GS_TOKEN_HELP "; apply requires scope admin"),
         gs_option_shard(&session.shards, GS_SHARD_HELP_ALL),
@@ -88,6 +91,7 @@ int gs_cli_schema(int argc, char **argv) {
                          argc, argv, options, words, 2);
     if (count == 2 && strcmp(words[0], "generate") == 0) {
         const char *misplaced = first_given(options, false);
+        generate.encoding = session.encoding;
         return misplaced != NULL ? gs_cli_usage("schema", "--%s is not an option of generate", misplaced)
                                  : gs_schema_generate(words[1], &generate);
     }
@@ -111,6 +115,9 @@ int gs_cli_schema(int argc, char **argv) {
     }
     if (!applies && !rolls_back && session.accepts_contradictions) {
         return gs_cli_usage("schema", "--contradictions is an option of apply and rollback");
+    }
+    if (!applies && session.encoding != NULL) {
+        return gs_cli_usage("schema", "--encoding is an option of apply and generate");
     }
     if (!applies && session.prunes) {
         return gs_cli_usage("schema", "--prune is an option of apply");

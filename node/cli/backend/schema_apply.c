@@ -156,7 +156,7 @@ static void print_line(const struct gs_schema_session *session, const char *labe
     gs_print("%s%s: %s\n", label, name, what);
 }
 
-/* A failure to read the rows is only a warning, because it must not prevent a deployment or a rollback. */
+/* A rollback always works, so a changed type is only a warning there. So is a failure to read the rows. */
 static void plan_table(struct gs_schema_session *session, const struct gs_schema_table *old,
                        const struct gs_schema_table *new) {
     struct gs_schema_folder read = {0}; /* the old table, and in a rollback the new one */
@@ -171,7 +171,9 @@ static void plan_table(struct gs_schema_session *session, const struct gs_schema
         gs_print_lines(stdout, gs_contents_of(&rows));
     }
     if (old != NULL && !session->accepts_changed_types &&
-        (!is_read || gs_schema_table_check_types(read.tables->image, after, &session->warning_count) != 0)) {
+        (!is_read ||
+         gs_schema_table_check_types(read.tables->image, after,
+                                     after == new ? &session->error_count : &session->warning_count) != 0)) {
         session->warning_count++;
         gs_print("warning: table %s: its types cannot be compared with those in force; try again, or accept any change "
                  "with --changed-types\n",
@@ -262,6 +264,21 @@ static void check_misplaced(struct gs_schema_session *session, const struct gs_s
     }
 }
 
+/* Code outside the directory may read a stored table, which must not silently stay behind its file. */
+static void check_undecided(struct gs_schema_session *session, const struct gs_schema_folder *folder,
+                            const struct gs_schema_folder *stored) {
+    for (uint32_t i = 0; i < folder->undecided.count; i++) {
+        const char *name = folder->undecided.texts[i];
+        if (gs_schema_folder_find_table(stored, name) != NULL) {
+            gs_print_to(stderr,
+                        "error: the table %s is stored, but no code of the directory names it; to update it, add the "
+                        "line %s to data/" GS_TABLE_LIST_NAME "; to remove it, add !%s and pass --prune\n",
+                        name, name, name);
+            session->error_count++;
+        }
+    }
+}
+
 static int plan_shard(struct gs_schema_session *session, struct target *target) {
     struct gs_deployment *deployment = &target->deployment;
     const struct gs_schema_folder *folder = deployment->folder;
@@ -275,10 +292,8 @@ static int plan_shard(struct gs_schema_session *session, struct target *target) 
     gs_revision_check_size(folder, stored);
     if (status == 0 && !stored->has_revisions && folder->table_count > 0) {
         status = status_of(session, gs_revision_check_tables(&session->client, folder));
-        if (status == 0) {
-            gs_print_to(stderr, "note: data/ is ignored, because tables require " GS_REVISION_NEEDS "\n");
-        }
     }
+    check_undecided(session, folder, stored);
     status = status == 0 && session->is_dry_run ? check_counts(deployment) : status;
     status = status == 0 && deployment->is_exclusive ? list_removed(deployment, &target->removed) : status;
     for (uint32_t i = 0; i < folder->count && status == 0; i++) {
@@ -463,70 +478,14 @@ static void suggest_subdirectory(const char *directory) {
     globfree(&found);
 }
 
-static bool drops_suffix(const struct gs_schema_session *session, const struct gs_schema_folder *folder) {
-    bool any = false;
-    for (uint32_t i = 0; i < folder->table_count && !any; i++) {
-        any = folder->tables[i].drops_suffix;
-    }
-    return any && !session->accepts_changed_types;
-}
-
-/* Reads the first shard's tables in which `folder` may rename a column. */
-static int read_renamed(struct gs_schema_session *session, const struct gs_schema_folder *folder,
-                        struct gs_schema_folder *in_force) {
-    const struct gs_schema_folder *stored = &session->lists[session->shards.current.index];
-    for (const struct gs_schema_table *table = folder->tables; table < folder->tables + folder->table_count; table++) {
-        const struct gs_schema_table *old = gs_schema_folder_find_table(stored, table->name);
-        if (old != NULL && table->drops_suffix && gs_revision_table_differs(stored, table) &&
-            gs_schema_folder_add_table(in_force, gs_characters_of(old->name), old->parts) != 0) {
-            return gs_cli_fail("schema", "out of memory");
-        }
-    }
-    gs_http_client_name_shard(session->client.http, session->shards.current);
-    return status_of(session, gs_revision_read_images(&session->client, in_force));
-}
-
-/* Reads the directory again with what the cluster has stored, which may need the files in data/ that the directory's
- * own code does not use, or the suffixes of columns. */
-static int read_again(struct gs_schema_session *session, struct gs_schema_folder *folder, int *error,
-                      struct gs_problem *problem) {
-    struct gs_schema_folder in_force = {0};
-    int status = gs_shards_select_all(&session->shards);
-    if (status == 0) {
-        gs_schema_read_lists(session);
-        status = session->shards.failed != 0 ? fail_unchanged(&session->shards) : 0;
-    }
-    const struct gs_schema_folder informed = {
-        .shards = session->lists, .shard_count = GS_SHARDS_MAX, .prunes = session->prunes, .in_force = &in_force};
-    if (status == 0 && folder->skips_data) {
-        gs_schema_folder_close(folder);
-        *folder = informed;
-        *error = gs_schema_folder_read(session->client.directory, folder, problem);
-    }
-    if (status == 0 && drops_suffix(session, folder)) {
-        status = gs_shards_select_all(&session->shards);
-        status = status != 0 ? status : read_renamed(session, folder, &in_force);
-    }
-    if (status == 0 && in_force.table_count > 0) {
-        gs_schema_folder_close(folder);
-        *folder = informed;
-        *error = gs_schema_folder_read(session->client.directory, folder, problem);
-    }
-    folder->in_force = NULL;
-    gs_schema_folder_close(&in_force);
-    return status;
-}
-
 static int read_folder(struct gs_schema_session *session, struct gs_schema_folder *folder) {
     struct gs_problem problem = {0};
-    int error = gs_schema_folder_read(session->client.directory, folder, &problem);
-    const bool needs_cluster = (error == 0 && folder->skips_data) || drops_suffix(session, folder);
-    const int status = needs_cluster ? read_again(session, folder, &error, &problem) : 0;
-    if (status == 0 && error != 0) {
-        warn_of_files(session, folder);
-        return gs_cli_fail("schema", "%s", problem.detail);
+    folder->encoding = session->encoding;
+    if (gs_schema_folder_read(session->client.directory, folder, &problem) == 0) {
+        return 0;
     }
-    return status;
+    warn_of_files(session, folder);
+    return gs_cli_fail("schema", "%s", problem.detail);
 }
 
 int gs_schema_apply(struct gs_schema_session *session) {

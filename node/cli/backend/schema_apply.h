@@ -11,6 +11,7 @@
 /* The caller sets the members up to `shards`, zeroes the others, and closes the client and the lists. */
 struct gs_schema_session {
     struct gs_schema_client client;
+    const char *encoding; /* of the tables that are not UTF-8, or NULL */
     bool is_dry_run, is_strict, prunes, accepts_contradictions;
     bool accepts_changed_types; /* of the columns of tables */
     struct gs_shards shards;

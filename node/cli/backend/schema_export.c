@@ -181,9 +181,6 @@ static int write_table(struct writer *writer, const struct gs_schema_folder *bef
     struct gs_buffer texts[2] = {0};
     char path[PATH_MAX];
     int error = gs_schema_folder_path(writer->directory, GS_FILE_TABLE, name, ".csv", path, writer->problem);
-    if (old != NULL && old->path != NULL && strcmp(strrchr(old->path, '.'), ".json") != 0) {
-        (void)snprintf(path, sizeof path, "%s", old->path); /* it may end with .CSV */
-    }
     if (error == 0 && gs_schema_table_write_json(table->image, &texts[0]) != 0) {
         error = gs_problem_set(writer->problem, GS_EFORMAT, NULL, "the table %s cannot be read", table->name);
     }
@@ -201,7 +198,7 @@ static int write_table(struct writer *writer, const struct gs_schema_folder *bef
     return error;
 }
 
-/* Another cluster must get the same tables from the directory, even those that no action uses. */
+/* Another cluster must get the same tables from the directory, even those that no code names. */
 static int list_unused_tables(const char *directory, const struct gs_schema_folder *stored,
                               struct gs_problem *problem) {
     struct gs_schema_folder after = {0};
@@ -209,11 +206,11 @@ static int list_unused_tables(const char *directory, const struct gs_schema_fold
     char path[PATH_MAX];
     int error = gs_schema_folder_table_list(directory, path, &lines, problem);
     const size_t length = lines.length;
-    const bool skips = gs_schema_folder_scan(directory, &after, NULL) == 0 && after.skips_data;
-    for (uint32_t i = 0; i < stored->table_count && skips; i++) {
-        if (gs_schema_folder_find_table(&after, stored->tables[i].name) == NULL) {
+    (void)gs_schema_folder_scan(directory, &after, NULL);
+    for (uint32_t i = 0; i < after.undecided.count; i++) {
+        if (gs_schema_folder_find_table(stored, after.undecided.texts[i]) != NULL) {
             const bool ends_line = lines.length == 0 || lines.bytes[lines.length - 1] == '\n';
-            gs_buffer_printf(&lines, "%s%s\n", ends_line ? "" : "\n", stored->tables[i].name);
+            gs_buffer_printf(&lines, "%s%s\n", ends_line ? "" : "\n", after.undecided.texts[i]);
         }
     }
     error = error != 0 ? error : lines.failed;
@@ -231,7 +228,7 @@ int gs_schema_export(const char *directory, const struct gs_schema_folder *store
         error = compare_libraries(stored, i, problem);
     }
     error = error != 0 ? error : make_directory(directory, problem);
-    struct gs_schema_folder before = {.shards = stored, .shard_count = 1};
+    struct gs_schema_folder before = {.listed = stored};
     (void)gs_schema_folder_scan(directory, &before, NULL);
     for (uint32_t i = 0; i < stored->table_count && error == 0; i++) {
         struct writer writer = {.directory = directory, .problem = problem};

@@ -2,8 +2,8 @@
 
 #include "gossip/batch.h"
 #include "node/base/items.h"
-#include "node/cli/backend/schema_data_use.h"
 #include "node/cli/backend/schema_table.h"
+#include "node/cli/backend/schema_table_code.h"
 #include "node/cli/backend/schema_text.h"
 #include "node/cli/backend/schema_walk.h"
 #include "node/cli/files.h"
@@ -34,10 +34,9 @@ static const struct {
 
 /* The files NAME.json and NAME.lua of one directory. */
 struct entry {
-    struct gs_slice name;          /* followed by a NUL */
-    bool has_json, has_lua;        /* a table has NAME.csv in place of NAME.lua */
-    char other_csv[sizeof ".CSV"]; /* the suffix of a table's file if it has capital letters, or "" */
-    bool is_needed, is_used;       /* a library: by the current action, and by any action */
+    struct gs_slice name;    /* followed by a NUL */
+    bool has_json, has_lua;  /* a table has NAME.csv in place of NAME.lua */
+    bool is_needed, is_used; /* a library: by the current action, and by any action */
     /* A library is read once. These are its source as a canonical string, and what it requires, once it has been read
      * without an error. */
     struct gs_slice source;
@@ -136,18 +135,6 @@ static struct entry *find_entry(const struct listing *listing, struct gs_slice n
     return NULL;
 }
 
-static const char *table_suffix(const struct entry *entry) {
-    return entry->has_json ? ".json" : entry->has_lua ? ".csv" : entry->other_csv;
-}
-
-static int skip_other_csv(struct reader *reader, const struct entry *entry) {
-    return entry->other_csv[0] == '\0'
-               ? 0
-               : gs_schema_folder_say(reader->folder, &reader->misplaced_data,
-                                      "data/%s%s is not stored, because its name does not end with .csv or .json",
-                                      (const char *)entry->name.bytes, entry->other_csv);
-}
-
 static int add_entry(struct reader *reader, struct listing *listing, const char *file) {
     struct gs_arena *arena = &reader->folder->arena;
     const char *suffix = strrchr(file, '.');
@@ -161,11 +148,6 @@ static int add_entry(struct reader *reader, struct listing *listing, const char 
         }
         entry = &listing->entries[listing->count++];
         *entry = (struct entry){.name = gs_characters_of(copy)};
-    }
-    if (strcasecmp(suffix, ".csv") == 0 && strcmp(suffix, ".csv") != 0) {
-        const int error = skip_other_csv(reader, entry);
-        (void)snprintf(entry->other_csv, sizeof entry->other_csv, "%s", suffix);
-        return error;
     }
     bool *has_file = strcasecmp(suffix, ".json") == 0 ? &entry->has_json : &entry->has_lua;
     const bool is_second = *has_file;
@@ -448,84 +430,36 @@ static int read_entry(struct reader *reader, enum gs_file_kind kind, const struc
     return error;
 }
 
-/* Returns the strongest use of `table`, or of any table, by the folder's actions and those that stay in `stored`. */
-static enum gs_data_use find_data_use(const struct gs_schema_folder *folder, bool includes_stored,
-                                      enum gs_data_question question, const char *table) {
-    enum gs_data_use use = GS_DATA_UNUSED;
-    struct gs_data_search search = {.question = question, .table = table};
-    for (uint32_t i = 0; i <= (includes_stored && !folder->prunes ? folder->shard_count : 0); i++) {
-        const struct gs_schema_folder *each = i == 0 ? folder : &folder->shards[i - 1];
-        for (uint32_t j = 0; j < each->count && use != GS_DATA_USED; j++) {
-            const struct gs_schema_file *file = &each->files[j];
-            if (file->kind == GS_FILE_ACTION && (i == 0 || gs_schema_folder_find(folder, file) == NULL)) {
-                const enum gs_data_use found = gs_data_use_find(&search, file->definition);
-                use = found > use ? found : use;
-            }
-        }
-    }
-    gs_arena_close(&search.arena);
-    return use;
-}
-
-static int ignore_data(struct gs_schema_folder *folder, const struct entry *entry) {
-    const char *name = (const char *)entry->name.bytes;
-    const int error = entry->has_lua ? gs_schema_folder_say(folder, &folder->ignored, "data/%s.csv", name) : 0;
-    return error != 0 || !entry->has_json ? error
-                                          : gs_schema_folder_say(folder, &folder->ignored, "data/%s.json", name);
-}
-
-/* A file without ids is a table, or an error, only if it `is_needed`. */
-static int read_table(struct reader *reader, const struct entry *entry, bool is_needed, size_t *total_bytes) {
+/* If there is an `error` already, the file is not read, and a development node keeps its earlier version. */
+static int read_table(struct reader *reader, const struct entry *entry, const char *error, size_t *total_bytes) {
     struct gs_schema_folder *folder = reader->folder;
     struct gs_problem *problem = &reader->problem;
-    struct gs_schema_table table = {.name = (const char *)entry->name.bytes};
-    const char *suffix = table_suffix(entry);
+    struct gs_schema_table table = {.name = (const char *)entry->name.bytes, .error = error};
     char path[PATH_MAX];
-    int error = gs_schema_folder_path(reader->directory, GS_FILE_TABLE, entry->name, suffix, path, problem);
-    if (error == 0 && entry->has_json && entry->has_lua) {
-        error =
+    int status = gs_schema_folder_path(reader->directory, GS_FILE_TABLE, entry->name,
+                                       entry->has_json ? ".json" : ".csv", path, problem);
+    if (status == 0 && entry->has_json && entry->has_lua) {
+        status =
             gs_problem_set(problem, GS_EINVAL, NULL, "%s and %s.csv are the same table; remove one", path, table.name);
     }
-    error = error != 0 ? GS_ENOTFOUND
-                       : gs_schema_table_read(path, GS_REVISION_TABLE_BYTES_MAX - *total_bytes, is_needed, folder,
-                                              &table, problem);
-    *total_bytes += error == 0 ? table.image.length : 0;
-    if (error == GS_ENOTFOUND && !is_needed) {
-        return ignore_data(folder, entry);
+    if (error == NULL && status != 0) {
+        table.error = copy_text(&folder->arena, gs_characters_of(problem->detail));
+    } else if (error == NULL) {
+        gs_schema_table_read(path, GS_REVISION_TABLE_BYTES_MAX - *total_bytes, folder, &table);
+        *total_bytes += table.error == NULL ? table.image.length : 0;
     }
-    table.error = error != 0 ? copy_text(&folder->arena, gs_characters_of(problem->detail)) : NULL;
-    if (error == GS_ENOMEM || (error != 0 && table.error == NULL) ||
-        gs_schema_folder_add_table(folder, entry->name, (struct gs_slice){0}) != 0) {
-        return GS_ENOMEM;
+    status = gs_schema_folder_add_table(folder, entry->name, (struct gs_slice){0});
+    if (status == 0) {
+        folder->tables[folder->table_count - 1] = table;
     }
-    folder->tables[folder->table_count - 1] = table;
-    const enum gs_data_use use =
-        table.key.line > 0 ? find_data_use(folder, true, GS_DATA_IDS, table.name) : GS_DATA_UNUSED;
-    if (use == GS_DATA_UNUSED || (use == GS_DATA_MAYBE_USED && !table.key.is_evident)) {
-        return 0;
-    }
-    return gs_schema_folder_say(folder, &folder->traps,
-                                "%s:%llu: the ids are the positions of the rows, and differ from column \"%.*s\"; name "
-                                "it id if it is the key, or else add a column id, or read ctx.data(\"%s\", \"*\")",
-                                path, (unsigned long long)table.key.line, (int)table.key.name.length,
-                                (const char *)table.key.name.bytes, table.name);
-}
-
-static bool is_stored_table(const struct gs_schema_folder *folder, const char *name) {
-    bool is_stored = false;
-    for (uint32_t i = 0; i < folder->shard_count && !is_stored; i++) {
-        is_stored = gs_schema_folder_find_table(&folder->shards[i], name) != NULL;
-    }
-    return is_stored;
+    return status;
 }
 
 enum choice { UNLISTED, INCLUDED, EXCLUDED };
 
 /* The last line of data/.tables that matches the table's name, or that of its file, applies. */
-static enum choice find_choice(struct gs_slice lines, const struct entry *entry) {
+static enum choice find_choice(struct gs_slice lines, const struct entry *entry, const char *file) {
     enum choice choice = UNLISTED;
-    char file[NAME_MAX + 1];
-    (void)snprintf(file, sizeof file, "%s%s", (const char *)entry->name.bytes, table_suffix(entry));
     for (size_t start = 0, end = 0; lines.length > 0 && end <= lines.length; end++) {
         if (end == lines.length || isspace(lines.bytes[end])) {
             char line[NAME_MAX + 2];
@@ -540,65 +474,69 @@ static enum choice find_choice(struct gs_slice lines, const struct entry *entry)
     return choice;
 }
 
-/* `use` is that of any table. */
-static int read_data_file(struct reader *reader, const struct entry *entry, enum choice choice, enum gs_data_use use,
-                          size_t *total_bytes) {
+static const char *find_action_error(const struct gs_schema_folder *folder) {
+    const char *error = NULL;
+    for (uint32_t i = 0; error == NULL && i < folder->count; i++) {
+        error = folder->files[i].kind == GS_FILE_ACTION ? folder->files[i].error : NULL;
+    }
+    return error;
+}
+
+static int read_data_file(struct reader *reader, const struct entry *entry, struct gs_slice lines,
+                          const struct gs_table_code *code, size_t *total_bytes) {
     struct gs_schema_folder *folder = reader->folder;
     const char *name = (const char *)entry->name.bytes;
-    /* Release 0.6 skips NAME.CSV, so that file is a table only if an action would lack it. */
-    if (!entry->has_json && !entry->has_lua) {
-        return choice != EXCLUDED && find_data_use(folder, true, GS_DATA_THIS_TABLE, name) != GS_DATA_UNUSED
-                   ? read_table(reader, entry, true, total_bytes)
-                   : skip_other_csv(reader, entry);
-    }
-    if (skip_other_csv(reader, entry) != 0) {
-        return GS_ENOMEM;
-    }
+    char path[PATH_MAX];
+    (void)gs_schema_folder_path(reader->directory, GS_FILE_TABLE, entry->name, entry->has_json ? ".json" : ".csv", path,
+                                NULL);
+    const char *file = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
+    const enum choice choice = find_choice(lines, entry, file);
     if (choice == EXCLUDED) {
-        return ignore_data(folder, entry);
+        return gs_schema_folder_say(folder, &folder->ignored, "data/%s", file);
     }
-    if (choice == INCLUDED || use == GS_DATA_USED || is_stored_table(folder, name)) {
-        return read_table(reader, entry, choice == INCLUDED || folder->reads_tables, total_bytes);
+    if (choice == INCLUDED || folder->count == 0 || gs_table_code_names(code, name) ||
+        (folder->listed != NULL && gs_schema_folder_find_table(folder->listed, name) != NULL)) {
+        return read_table(reader, entry, NULL, total_bytes);
     }
-    if (use == GS_DATA_UNUSED || find_data_use(folder, true, GS_DATA_ANY_TABLE, name) == GS_DATA_UNUSED) {
-        folder->skips_data = true;
-        return ignore_data(folder, entry);
+    if (find_action_error(folder) != NULL) {
+        return read_table(reader, entry, find_action_error(folder), total_bytes);
     }
-    const int error = read_table(reader, entry, false, total_bytes);
-    return error != 0 || gs_schema_folder_find_table(folder, name) == NULL
-               ? error
-               : gs_schema_folder_say(folder, &folder->notes,
-                                      "%s counts as a table, because an action may read it with ctx.data; to decide, "
-                                      "add the line %s or !%s to data/" GS_TABLE_LIST_NAME,
-                                      name, name, name);
+    (void)gs_schema_folder_say(folder, &folder->undecided, "%s", name);
+    return code->computes_names
+               ? gs_schema_folder_say(folder, &folder->errors,
+                                      "data/%s may be a table or not, because the code calls ctx.data with a computed "
+                                      "name; add the line %s or !%s to data/" GS_TABLE_LIST_NAME,
+                                      file, name, name)
+               : gs_schema_folder_say(
+                     folder, &reader->misplaced_data,
+                     "data/%s is not stored, because no code calls ctx.data(\"%s\"); to decide, add the line "
+                     "%s or !%s to data/" GS_TABLE_LIST_NAME,
+                     file, name, name, name);
 }
 
 static int read_data(struct reader *reader, struct gs_problem *problem) {
     struct gs_schema_folder *folder = reader->folder;
     const struct listing *listing = &reader->listings[GS_FILE_TABLE];
+    struct gs_table_code code = {};
     struct gs_buffer lines = {0};
     char path[PATH_MAX];
     size_t total_bytes = 0;
-    folder->reads_tables = find_data_use(folder, false, GS_DATA_ANY_TABLE, NULL) == GS_DATA_USED;
-    const enum gs_data_use use =
-        folder->count == 0 ? GS_DATA_USED : find_data_use(folder, true, GS_DATA_ANY_TABLE, NULL);
+    if (listing->count > 0) {
+        gs_table_code_read(folder, &code);
+    }
     int error = gs_schema_folder_table_list(reader->directory, path, &lines, problem);
     for (uint32_t i = 0; i < listing->count && error == 0; i++) {
-        const struct entry *entry = &listing->entries[i];
-        error = read_data_file(reader, entry, find_choice(gs_contents_of(&lines), entry), use, &total_bytes);
+        error = read_data_file(reader, &listing->entries[i], gs_contents_of(&lines), &code, &total_bytes);
+    }
+    for (uint32_t i = 0; i < folder->table_count; i++) {
+        gs_table_code_check(&code, &folder->tables[i], folder);
     }
     gs_buffer_close(&lines);
-    const bool has_tables = use == GS_DATA_USED || folder->table_count > 0;
+    gs_arena_close(&code.arena);
+    const bool has_tables = folder->table_count > 0;
     for (uint32_t i = 0; i < reader->misplaced_data.count && error == 0; i++) {
         error = gs_schema_folder_say(folder, has_tables ? &folder->warnings : &folder->notes, "%s",
                                      reader->misplaced_data.texts[i]);
-    }
-    if (error == 0 && folder->skips_data) {
-        error = gs_schema_folder_say(folder, &folder->notes,
-                                     "%s skipped, because no action uses %s; to store a file as a table, add its "
-                                     "name to data/" GS_TABLE_LIST_NAME,
-                                     has_tables ? "some files in data/ are" : "data/ is",
-                                     has_tables ? "them with ctx.data" : "ctx.data");
     }
     return error == 0 && has_tables && reader->has_too_much_data ? GS_ETOOBIG : error;
 }
@@ -646,10 +584,13 @@ int gs_schema_folder_read(const char *directory, struct gs_schema_folder *folder
     }
     for (uint32_t i = 0; i < folder->table_count && error == 0; i++) {
         if (folder->tables[i].error != NULL) {
-            error = gs_problem_set(problem, GS_EINVAL, NULL, "%s", folder->tables[i].error);
+            error = gs_schema_folder_say(folder, &folder->errors, "%s", folder->tables[i].error);
         }
     }
-    return error;
+    return error != 0 || folder->errors.count == 0
+               ? error
+               : gs_problem_set(problem, GS_EINVAL, NULL, "nothing was stored, because of %u error%s",
+                                (unsigned)folder->errors.count, folder->errors.count == 1 ? "" : "s");
 }
 
 void gs_schema_folder_close(struct gs_schema_folder *folder) {

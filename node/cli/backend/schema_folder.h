@@ -9,10 +9,9 @@
  *     data/NAME.csv       a table, which actions read with ctx.data("NAME"); or data/NAME.json
  *     data/.tables        lines NAME or !NAME, which say that a file is a table or not (optional)
  *
- * A file that data/.tables does not name is a table if the directory has nothing else, if an action uses ctx.data, or
- * if the cluster has that table. Other files are named in a message, except for hidden files, those of editors and
- * test.sh. The reader assembles the request bodies that the files stand for, and leaves their validation to the node.
- */
+ * A file in data/ is a table if the code calls ctx.data with its name, if data/.tables lists it, or if the directory
+ * has no types and actions. Other files are named in a message, except for hidden files, those of editors and test.sh.
+ * The reader assembles the request bodies that the files stand for, and leaves their validation to the node. */
 #ifndef GS_NODE_CLI_BACKEND_SCHEMA_FOLDER_H
 #define GS_NODE_CLI_BACKEND_SCHEMA_FOLDER_H
 
@@ -46,7 +45,11 @@ struct gs_schema_table {
     const char *path;        /* NULL unless the table is from a file */
     const uint64_t *lines;   /* the same, for the line of each row */
     bool is_numbered;        /* the file has no ids, so the rows have their positions as ids */
-    bool drops_suffix;       /* a column's name has lost a suffix that release 0.5 took for a part of it */
+    const struct gs_schema_bits {
+        const struct gs_schema_bits *next;
+        struct gs_slice name;
+        uint64_t line;
+    } * bits; /* the columns that have only 0 and 1, and no suffix */
     struct gs_schema_key {
         struct gs_slice name; /* of a column that code may take for the ids */
         uint64_t line;        /* where it first differs from them; 0 if there is no such column */
@@ -61,21 +64,17 @@ struct gs_schema_messages {
 
 /* Zero-initialize the struct. `arena` owns all its memory. */
 struct gs_schema_folder {
-    /* The caller may set these before reading: what the cluster's shards have stored, borrowed during that call, and
-     * whether their actions without a file will be removed. */
-    const struct gs_schema_folder *shards;
-    uint32_t shard_count;
-    bool prunes;
-    const struct gs_schema_folder *in_force; /* tables with images, whose columns keep their suffixes; borrowed too */
+    /* The caller may set these before reading. They are borrowed during that call. */
+    const char *encoding;                  /* of the tables that are not UTF-8 */
+    const struct gs_schema_folder *listed; /* the names of its tables count as lines of data/.tables */
 
     struct gs_arena arena;
     struct gs_schema_file *files; /* the types and then the actions, each sorted by name */
     uint32_t count, capacity;
     struct gs_schema_table *tables; /* sorted by name */
     uint32_t table_count, table_capacity;
-    bool has_revisions; /* the folder is from a node, and the deployment can be a revision */
-    bool reads_tables;  /* some action uses ctx.data */
-    bool skips_data;    /* a file in data/ is no table, but could be one with other `shards`; the last note says so */
+    bool has_revisions;                  /* the folder is from a node, and the deployment can be a revision */
+    struct gs_schema_messages undecided; /* the names of the files in data/ that neither the code nor .tables has */
     struct gs_schema_messages warnings;  /* a sentence for each source that is unused or ambiguous */
     struct gs_schema_messages misplaced; /* the paths of files that resemble sources, but are not read */
     struct gs_schema_messages ignored;   /* the paths of files that are no sources, such as README.md */
@@ -85,7 +84,7 @@ struct gs_schema_folder {
 };
 
 /* Reads `directory` into `folder`, which must be closed even after an error. Returns 0, GS_EIO, GS_ETOOBIG, GS_ENOMEM,
- * or GS_EINVAL if a file is invalid. The problem's detail names the file that failed. */
+ * or GS_EINVAL if a file is invalid. The problem's detail names the file that failed, or `errors` does for tables. */
 int gs_schema_folder_read(const char *directory, struct gs_schema_folder *folder, struct gs_problem *problem);
 /* The same, but an invalid file only sets the `error` of the types and actions that depend on it. */
 int gs_schema_folder_scan(const char *directory, struct gs_schema_folder *folder, struct gs_problem *problem);

@@ -281,7 +281,7 @@ void gs_revision_check_size(const struct gs_schema_folder *folder, struct gs_sch
 }
 
 bool gs_revision_check_tables(struct gs_schema_client *client, const struct gs_schema_folder *folder) {
-    return folder->table_count == 0 || !folder->reads_tables ||
+    return folder->table_count == 0 ||
            gs_schema_client_fail(client, "nothing was stored, because tables require " GS_REVISION_NEEDS);
 }
 

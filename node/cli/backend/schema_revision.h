@@ -34,7 +34,7 @@ bool gs_revision_read_images(struct gs_schema_client *client, struct gs_schema_f
 #define GS_REVISION_NEEDS "a token without aggregate patterns, and under 1.5 MiB of schemas"
 /* Clears `has_revisions` of `stored` if the folder's schemas do not fit into one atomic write. */
 void gs_revision_check_size(const struct gs_schema_folder *folder, struct gs_schema_folder *stored);
-/* For a deployment without a revision: fails if the folder's actions need its tables. */
+/* For a deployment without a revision: fails if the folder has tables. */
 bool gs_revision_check_tables(struct gs_schema_client *client, const struct gs_schema_folder *folder);
 
 /* Switches to the folder, unless that would change nothing, and yields the revision's id. Without `has_revisions`, it

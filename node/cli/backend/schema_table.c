@@ -3,15 +3,18 @@
 #include "node/base/items.h"
 #include "node/base/system/terminal.h"
 #include "node/base/table.h"
-#include "node/cli/backend/schema_table_doubts.h"
+#include "node/cli/backend/schema_table_key.h"
 #include "node/cli/import_export/import_fields.h"
 #include "node/model/data_table.h"
 #include "node/model/revision.h"
 #include "node/sheet/ids.h"
+#include "node/sheet/layout.h"
+#include "node/sheet/type_names.h"
 
 #include <globalstate/json_document.h>
 #include <globalstate/whole.h>
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -28,7 +31,6 @@ struct column {
     uint32_t number;     /* in the sheet */
     bool has_suffix;     /* the name in the header ends with a type */
     struct gs_path path; /* in a row */
-    struct gs_table_doubts *doubts;
 };
 
 struct id {
@@ -38,9 +40,8 @@ struct id {
 
 struct table_reader {
     int file;
-    const struct gs_schema_folder *folder;
-    const struct gs_schema_table *in_force; /* or NULL */
-    bool drops_suffix;
+    const char *path;
+    struct gs_schema_folder *folder;
     struct gs_sheet sheet;
     struct gs_import_fields fields;
     struct gs_sheet_ids ids;
@@ -49,9 +50,13 @@ struct table_reader {
     struct column columns[GS_SHEET_COLUMNS_MAX]; /* without the id, sorted by path */
     uint32_t column_count, row_count;
     size_t bytes, bytes_max; /* the image has at least `bytes` for the rows so far */
-    bool has_ids, has_text_ids, needs_integer_ids;
+    uint32_t key;            /* the column of the ids, or else the first one */
+    bool has_text_key;       /* its name ends with :text */
+    bool has_text_ids, needs_integer_ids;
+    bool has_full_rows, has_capital_keys; /* of the rows that have more than a key */
+    uint32_t heading_count;
     struct gs_buffer json, row, rows, lines, header;
-    struct gs_sheet_example stray; /* the first cell of a total or a comment that became a numbered row */
+    struct gs_sheet_example stray; /* the first cell of a total that became a numbered row */
     struct gs_sheet_locale locale;
     uint64_t line; /* of the problem, or 0 */
     struct gs_problem problem;
@@ -62,86 +67,31 @@ static ptrdiff_t read_bytes(void *context, uint64_t at, void *out, size_t size) 
     return got >= 0 ? got : GS_EIO;
 }
 
-static bool strip_suffix(struct gs_slice *name, const char *suffix) {
-    const size_t length = strlen(suffix);
-    const bool has = name->length > length && memcmp(name->bytes + name->length - length, suffix, length) == 0;
-    name->length -= has ? length : 0;
-    return has;
-}
+/* Adds an error about a line of the file. */
+#define REPORT(reader, line, format, ...)                                                                       \
+    (void)gs_schema_folder_say((reader)->folder, &(reader)->folder->errors, "%s:%llu: " format, (reader)->path, \
+                               (unsigned long long)(line), __VA_ARGS__)
 
-static bool has_string(struct gs_slice code, struct gs_slice text) {
-    for (size_t at = 0; at + text.length + 2 <= code.length; at++) {
-        if (gs_sheet_is_among(code.bytes[at], "\"'") && code.bytes[at + 1 + text.length] == code.bytes[at] &&
-            memcmp(code.bytes + at + 1, text.bytes, text.length) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Returns 1 if the row has a value at the path. */
-static int has_cell(void *context, uint32_t index, struct gs_slice row) {
-    const struct gs_path *path = context;
-    (void)index;
-    for (uint32_t i = 0; i < path->depth; i++) {
-        row = gs_items_find(row, path->names[i]);
-    }
-    return row.length > 0;
-}
-
-static bool is_in_force(const struct table_reader *reader, const char *name) {
-    struct gs_arena arena = {0};
-    struct gs_buffer pointer = {0};
-    struct gs_path path;
-    gs_import_pointer(name, false, &pointer);
-    const bool is = reader->in_force != NULL && pointer.failed == 0 &&
-                    gs_path_parse(gs_contents_of(&pointer), &arena, &path) == 0 &&
-                    gs_schema_table_visit(reader->in_force->image, has_cell, &path) == 1;
-    gs_buffer_close(&pointer);
-    gs_arena_close(&arena);
-    return is;
-}
-
-/* In release 0.5, the suffixes that it lacks are part of the name. They remain so if the table in force has that
- * `name`, if an action has it as a string, or if they tell two columns apart. `stem` is the name without the suffix. */
-static bool needs_suffix(const struct table_reader *reader, uint32_t number, struct gs_slice name,
-                         struct gs_slice stem) {
-    bool needs = is_in_force(reader, reader->sheet.names[number]);
-    for (uint32_t i = 0; !needs && i < reader->sheet.count; i++) {
-        const char *other = reader->sheet.names[i];
-        needs = i != number && strncmp(other, (const char *)stem.bytes, stem.length) == 0 &&
-                (other[stem.length] == '\0' || other[stem.length] == ':' || other[stem.length] == '.');
-    }
-    for (uint32_t i = 0; !needs && i < reader->folder->count; i++) {
-        const struct gs_schema_file *file = &reader->folder->files[i];
-        needs = file->kind == GS_FILE_ACTION && has_string(file->definition, name);
-    }
-    return needs;
-}
-
-/* A folder has no options, so the header declares the types. Returns the column's name without its suffix. */
-static struct gs_slice declare(struct table_reader *reader, uint32_t number, bool *has_suffix) {
-    static const struct {
-        const char *text;
-        enum gs_sheet_kind kind;
-        bool is_new; /* since release 0.5 */
-    } suffixes[] = {{":text", GS_SHEET_TEXT, false},         {":number", GS_SHEET_NUMBER, false},
-                    {GS_IMPORT_JSON, GS_SHEET_VALUE, false}, {":boolean", GS_SHEET_SWITCH, true},
-                    {":integer", GS_SHEET_INTEGER, true},    {":date", GS_SHEET_DATE, true}};
-    struct gs_sheet_column *column = &reader->fields.fields[number].column;
-    const struct gs_slice name = gs_characters_of(reader->sheet.names[number]);
-    for (size_t i = 0; !reader->sheet.is_json && i < sizeof suffixes / sizeof *suffixes; i++) {
-        struct gs_slice stem = name;
-        *has_suffix |= strip_suffix(&stem, suffixes[i].text);
-        if (stem.length < name.length && !(suffixes[i].is_new && needs_suffix(reader, number, name, stem))) {
-            reader->drops_suffix |= suffixes[i].is_new;
-            column->kind = suffixes[i].kind;
-            column->is_literal = column->kind == GS_SHEET_TEXT;
-            column->has_numbers = column->kind == GS_SHEET_NUMBER || column->kind == GS_SHEET_INTEGER;
-            return stem;
-        }
-    }
+/* A suffix overrides the row of types. Returns the column's name without it. */
+static struct gs_slice declare(struct table_reader *reader, uint32_t number, bool *ret_has_suffix) {
+    struct gs_slice name = gs_characters_of(reader->sheet.names[number]);
+    struct gs_sheet_type type = reader->sheet.is_json ? (struct gs_sheet_type){} : reader->sheet.types[number];
+    *ret_has_suffix = !reader->sheet.is_json && gs_sheet_type_strip(&name, &type);
+    gs_sheet_column_declare(&reader->fields.fields[number].column, type);
+    reader->has_text_key |= number == reader->key && *ret_has_suffix && type.kind == GS_SHEET_TEXT;
     return name;
+}
+
+static int declare_ids(struct table_reader *reader) {
+    (void)declare(reader, reader->sheet.id, &(bool){false});
+    const enum gs_sheet_kind kind = reader->fields.fields[reader->sheet.id].column.kind;
+    reader->ids.is_trusted = reader->has_text_key;
+    reader->has_text_ids = kind == GS_SHEET_TEXT;
+    reader->needs_integer_ids = kind == GS_SHEET_INTEGER || kind == GS_SHEET_NUMBER;
+    return kind == GS_SHEET_ANY || reader->has_text_ids || reader->needs_integer_ids
+               ? 0
+               : gs_problem_set(&reader->problem, GS_EINVAL, "", "the ids must be text or integers, and not %s",
+                                gs_sheet_kind_name(kind));
 }
 
 static int add_column(struct table_reader *reader, uint32_t number) {
@@ -154,14 +104,9 @@ static int add_column(struct table_reader *reader, uint32_t number) {
     struct column *added = &reader->columns[reader->column_count++];
     const void *copy = gs_arena_copy(&reader->arena, pointer.bytes, pointer.length);
     added->number = number;
-    added->doubts = gs_arena_copy(&reader->arena, &(struct gs_table_doubts){0}, sizeof *added->doubts);
-    int error = copy == NULL || added->doubts == NULL || (text.failed | pointer.failed) != 0 ? GS_ENOMEM : 0;
-    if (error == 0 && gs_path_parse(gs_slice_make(copy, pointer.length), &reader->arena, &added->path) != 0) {
+    int error = 0;
+    if (gs_path_parse(gs_slice_make(copy, pointer.length), &reader->arena, &added->path) != 0) {
         error = gs_problem_set(&reader->problem, GS_EINVAL, "", "the name of column %u is invalid", number + 1);
-    }
-    if (error == 0 && reader->sheet.lacks_ids && gs_slice_is(name, "id")) {
-        error = gs_problem_set(&reader->problem, GS_EINVAL, "",
-                               "name column %u id, id:text or id:integer, and only that one", number + 1);
     }
     gs_buffer_close(&text);
     gs_buffer_close(&pointer);
@@ -173,7 +118,9 @@ static int follow_columns(struct table_reader *reader) {
     const uint32_t known = reader->fields.count;
     int error = gs_import_fields_follow(&reader->fields, &reader->sheet, NULL, &wishes, &reader->problem);
     for (uint32_t i = known; error == 0 && i < reader->fields.count; i++) {
-        error = i == reader->sheet.id || reader->fields.fields[i].left_out != NULL ? 0 : add_column(reader, i);
+        error = i == reader->sheet.id                       ? declare_ids(reader)
+                : reader->fields.fields[i].left_out != NULL ? 0
+                                                            : add_column(reader, i);
     }
     return error;
 }
@@ -203,10 +150,38 @@ static void settle_points(struct table_reader *reader) {
     }
 }
 
-static int see_id(struct table_reader *reader, const struct gs_sheet_cell *id) {
-    reader->has_ids = reader->has_ids || id->text.length > 0;
-    reader->has_text_ids = reader->has_text_ids || id->text.length == 0 || !is_integer(id);
-    return gs_sheet_ids_see(&reader->ids, id);
+/* True for a row that has only a word in the place of its key. */
+static bool may_be_heading(const struct table_reader *reader, const struct gs_sheet_row *row) {
+    if (reader->sheet.named < 2 || reader->has_text_key || row->problem.code != 0 || reader->key >= row->count) {
+        return false;
+    }
+    const struct gs_sheet_cell *cell = &row->cells[reader->key];
+    return cell->kind == GS_SHEET_TYPED && !gs_sheet_is_among(cell->text.bytes[0], "'-0123456789") &&
+           gs_sheet_count_filled(row) == 1;
+}
+
+static int see_row(struct table_reader *reader, const struct gs_sheet_row *row) {
+    const struct gs_sheet_cell *key = &row->cells[reader->key];
+    gs_import_fields_see(&reader->fields, &reader->sheet, row);
+    reader->has_full_rows = true;
+    reader->has_capital_keys |= key->text.length > 0 && isupper(key->text.bytes[0]);
+    reader->has_text_ids = reader->has_text_ids || (!reader->needs_integer_ids && !is_integer(key));
+    return reader->sheet.lacks_ids ? 0 : gs_sheet_ids_see(&reader->ids, key);
+}
+
+/* Reports the columns that have two readings. */
+static void check_doubts(const struct table_reader *reader) {
+    static const char *const suffixes[] = {
+        [GS_SHEET_ANY] = "", [GS_SHEET_NUMBER] = ":number or ", [GS_SHEET_SWITCH] = ":boolean or "};
+    for (const struct column *each = reader->columns; each < reader->columns + reader->column_count; each++) {
+        const struct gs_import_field *field = &reader->fields.fields[each->number];
+        const struct gs_sheet_doubt doubt = gs_sheet_doubts_find(
+            &field->doubts, &field->column, each->number == reader->sheet.first && !each->has_suffix);
+        if (doubt.cell != NULL) {
+            REPORT(reader, doubt.cell->line, "column \"%s\": \"%s\" %s, or end the column's name with %s:text",
+                   reader->sheet.names[each->number], doubt.cell->text, doubt.text, suffixes[doubt.other]);
+        }
+    }
 }
 
 /* The first pass finds the types of the columns. The second one reports the rows that are invalid. */
@@ -215,16 +190,46 @@ static int survey(struct table_reader *reader) {
     int error = follow_columns(reader);
     int got = 0;
     while (error == 0 && (got = gs_sheet_next(&reader->sheet, &row)) == 1) {
-        if (row.problem.code == 0 && (error = follow_columns(reader)) == 0) {
-            gs_import_fields_see(&reader->fields, &row);
-            error = reader->sheet.lacks_ids ? 0 : see_id(reader, &row.cells[reader->sheet.id]);
+        if (row.problem.code == 0 && (error = follow_columns(reader)) == 0 && !may_be_heading(reader, &row)) {
+            error = see_row(reader, &row);
         }
     }
+    reader->has_text_ids |= !reader->has_full_rows && !reader->needs_integer_ids;
     reader->ids.hash_count = 0; /* check_id finds duplicates, with both lines */
     const struct gs_import_column_options wishes = {.said.order = -1};
     error = error != 0 ? error : got;
+    error = error != 0 ? error : gs_import_fields_check_descriptions(&reader->fields, &reader->sheet, &reader->problem);
     settle_points(reader);
-    return error != 0 ? error : gs_import_fields_decide(&reader->fields, &reader->sheet, &wishes, &reader->problem);
+    error = error != 0 ? error : gs_import_fields_decide(&reader->fields, &reader->sheet, &wishes, &reader->problem);
+    if (error == 0) {
+        check_doubts(reader);
+    }
+    return error;
+}
+
+/* Returns false if the row, which may be a heading, is data. In a table of two columns, many rows have only a key,
+ * so a heading must have a capital that other keys lack, or leave a gap in a column of numbers. */
+static bool skip_heading(struct table_reader *reader, const struct gs_sheet_row *row) {
+    const struct gs_slice text = row->cells[reader->key].text;
+    const bool is_wide = reader->sheet.named > 2;
+    const bool is_identifier = islower(text.bytes[0]) && memchr(text.bytes, '_', text.length) != NULL;
+    bool stands_out = !reader->has_capital_keys;
+    for (uint32_t i = 0; !is_wide && i < reader->fields.count; i++) {
+        stands_out |= i != reader->key && reader->fields.fields[i].column.numbers > 0;
+    }
+    if (!reader->has_full_rows ||
+        (reader->has_text_ids && (is_identifier || (!is_wide && !(stands_out && isupper(text.bytes[0])))))) {
+        return false;
+    }
+    if (!reader->has_text_ids && (is_wide || reader->needs_integer_ids)) {
+        reader->sheet.skipped_line = reader->sheet.skipped_line > 0 ? reader->sheet.skipped_line : row->line;
+    } else if (++reader->heading_count <= SHOWN_ROWS_MAX) {
+        REPORT(reader, row->line,
+               "\"%.*s\" may be a heading, or a row without values; begin a heading with \"# \", or end the name of "
+               "column \"%s\" with :text",
+               (int)text.length, (const char *)text.bytes, reader->sheet.names[reader->key]);
+    }
+    return true;
 }
 
 static int check_id(struct table_reader *reader, const struct gs_sheet_cell *cell) {
@@ -278,18 +283,22 @@ static void enter(struct gs_path *open, const struct gs_path *path, struct gs_bu
     *open = parent;
 }
 
+static bool has_number(const struct gs_sheet_row *row) {
+    bool has = false;
+    for (uint32_t i = 0; !has && i < row->count; i++) {
+        has = row->cells[i].kind == GS_SHEET_TYPED && gs_sheet_is_among(row->cells[i].text.bytes[0], "-$0123456789");
+    }
+    return has;
+}
+
 static int write_json(struct table_reader *reader, const struct gs_sheet_row *row) {
     struct gs_buffer *out = &reader->json;
     struct gs_path open = {0};
     out->length = 0;
     if (reader->sheet.lacks_ids) {
-        uint32_t first = 0;
-        while (first + 1 < row->count && row->cells[first].kind == GS_SHEET_EMPTY) {
-            first++;
-        }
-        const struct gs_sheet_cell *cell = &row->cells[first];
-        if (cell->kind == GS_SHEET_TYPED && !reader->fields.fields[first].column.is_literal &&
-            (gs_sheet_id_is_total(cell->text) || gs_sheet_is_comment(cell->text))) {
+        const struct gs_sheet_cell *cell = &row->cells[reader->key];
+        if (cell->kind == GS_SHEET_TYPED && !reader->has_text_key && gs_sheet_id_is_total(cell->text) &&
+            has_number(row)) {
             gs_sheet_example_note(&reader->stray, cell, row->line);
         }
         gs_buffer_printf(out, "{\"id\":%u", (unsigned)reader->row_count + 1);
@@ -320,7 +329,6 @@ static int write_json(struct table_reader *reader, const struct gs_sheet_row *ro
                                   "column \"%s\": an apostrophe marks the cell as text; remove it",
                                   reader->sheet.names[each->number]);
         }
-        gs_table_doubts_see(each->doubts, column, &row->cells[each->number], reader->sheet.separator, row->line);
         if (out->failed == 0) {
             gs_import_warnings_see_value(&reader->fields.fields[each->number].warnings, column,
                                          &row->cells[each->number],
@@ -393,7 +401,7 @@ static int read_rows(struct table_reader *reader) {
         }
     }
     while (error >= 0 && (got = gs_sheet_next(&reader->sheet, &row)) == 1) {
-        error = add_row(reader, &row);
+        error = may_be_heading(reader, &row) && skip_heading(reader, &row) ? 0 : add_row(reader, &row);
     }
     if (error >= 0) {
         write_header(reader);
@@ -467,13 +475,13 @@ static const char *find_decimal_remedy(const struct table_reader *reader) {
                                       : "; remove the separators of thousands, or write a fourth decimal";
 }
 
-/* The importer's remedies name its options, which `schema apply` does not have. */
+/* The importer's remedies name its options, of which `schema apply` has only --encoding. */
 static const char *find_remedy(const struct table_reader *reader, const char *options) {
     const char *const remedies[][2] = {
         {"--id", ""},
         {"--column", "; rename one"},
         {"--dialect", ""},
-        {"--encoding", "; save the file as UTF-8"},
+        {"specify --trust-ids", "; otherwise name the column id:text"},
         {"--trust-ids", reader->sheet.is_json ? "; correct the id, or write it as a string"
                                               : "; correct the id, or name the column id:text"},
         {"--dates", "; write dates as 2026-01-31, or end the column's name with :text"},
@@ -488,13 +496,14 @@ static const char *find_remedy(const struct table_reader *reader, const char *op
     return TEXT_REMEDY;
 }
 
-static void describe(struct table_reader *reader, const char *path, int error, struct gs_problem *problem) {
+static void describe(struct table_reader *reader, int error, struct gs_arena *arena, struct gs_schema_table *table) {
     char *detail = reader->problem.detail;
     char line[24] = "";
     if (reader->problem.code == 0) {
         (void)gs_problem_set(&reader->problem, error, "", "%s", gs_error_message(error));
     }
     char *option = strstr(detail, " --") != NULL ? strstr(detail, " --") : strstr(detail, "(--");
+    option = error == GS_EUTF8 ? NULL : option;
     while (option != NULL && option > detail && *option != ';' && *option != '(') {
         option--;
     }
@@ -503,70 +512,97 @@ static void describe(struct table_reader *reader, const char *path, int error, s
         option[*option == '(' ? -1 : 0] = '\0';
     }
     (void)snprintf(line, sizeof line, reader->line > 0 ? ":%llu" : "", (unsigned long long)reader->line);
-    const int room = GS_PROBLEM_DETAIL_MAX - (int)(strlen(path) + strlen(line) + strlen(remedy) + sizeof ": ");
-    (void)gs_problem_set(problem, error, NULL, "%s%s: %.*s%s", path, line, room, detail, remedy);
+    struct gs_buffer text = {};
+    gs_buffer_printf(&text, "%s%s: %s%s%c", reader->path, line, detail, remedy, '\0');
+    table->error = gs_arena_copy(arena, text.bytes, text.length);
+    gs_buffer_close(&text);
 }
 
-/* Warns of the rows and names that are probably not what the file's author meant. */
-static int check_layout(const struct table_reader *reader, const char *path, struct gs_schema_folder *folder) {
-    const struct gs_sheet *sheet = &reader->sheet;
-    const unsigned long long header = sheet->header_line;
-    int error =
-        sheet->lost_line == 0
-            ? 0
-            : gs_schema_folder_say(
-                  folder, &folder->traps, "%s:%llu: this line is no row of the table, whose header is line %llu; %s",
-                  path, (unsigned long long)sheet->lost_line, header,
-                  sheet->lost_line > header
-                      ? "delete the row, or put an apostrophe before one of its cells"
-                      : "write one header with id and distinct names, and begin earlier lines with \"# \"");
-    if (error == 0 && reader->stray.line > 0) {
-        error = gs_schema_folder_say(folder, &folder->traps,
-                                     "%s:%llu: \"%s\" looks like a total or a comment, but becomes a row; delete it, "
-                                     "or end the column's name with :text",
-                                     path, (unsigned long long)reader->stray.line, reader->stray.text);
-    }
-    for (uint32_t i = 0; error == 0 && !sheet->is_json && i < reader->column_count; i++) {
-        const char *name = sheet->names[reader->columns[i].number];
-        const bool is_number = reader->columns[i].number < sheet->id && strpbrk(name, "0123456789") != NULL &&
+/* Numbers are valid names after the id, or beside a word that is above numbers, as in "level,1,2". */
+static void check_names(const struct table_reader *reader) {
+    const char *number = NULL;
+    uint32_t count = 0;
+    bool has_word = false;
+    bool is_header = reader->sheet.types_line > 0;
+    for (const struct column *each = reader->columns; each < reader->columns + reader->column_count; each++) {
+        const char *name = reader->sheet.names[each->number];
+        const bool is_number = each->number < reader->sheet.id && strpbrk(name, "0123456789") != NULL &&
                                name[strspn(name, "0123456789.,-")] == '\0';
-        if (!reader->columns[i].has_suffix &&
-            (is_number || (strchr(name, ':') != NULL && strrchr(name, ':')[1] != '\0'))) {
-            error = gs_schema_folder_say(folder, &folder->traps,
-                                         "%s:%llu: column \"%s\" %s; to keep the name, append a type; the types are "
-                                         ":text, :number, :integer, :boolean, :date and :json",
-                                         path, header, name,
-                                         is_number ? "is named by a number, so the header may be missing"
-                                                   : "has an unknown type, which becomes part of its name");
+        number = is_number ? name : number;
+        count += is_number;
+        has_word |= !is_number && reader->fields.fields[each->number].column.kind == GS_SHEET_NUMBER;
+        is_header |= each->has_suffix || (has_word && count > 1);
+        if (!each->has_suffix && strchr(name, ':') != NULL && strrchr(name, ':')[1] != '\0') {
+            (void)gs_schema_folder_say(reader->folder, &reader->folder->traps,
+                                       "%s:%llu: column \"%s\" has an unknown type, which becomes part of its name; to "
+                                       "keep the name, append a type such as :text, :number or :boolean",
+                                       reader->path, (unsigned long long)reader->sheet.header_line, name);
         }
     }
-    return error;
+    if (number != NULL && !is_header) {
+        REPORT(reader, reader->sheet.header_line,
+               "column \"%s\" is named by a number, so the header may be missing; add one, or end a name with a type "
+               "such as :number",
+               number);
+    }
 }
 
-static int add_notes(const struct table_reader *reader, const char *path, struct gs_schema_folder *folder) {
-    int error = !reader->sheet.lacks_ids
-                    ? 0
-                    : gs_schema_folder_say(folder, &folder->notes,
-                                           "%s has no column id, so its rows have the ids 1, 2, 3 and so on", path);
-    for (const struct column *each = reader->columns; error == 0 && each < reader->columns + reader->column_count;
-         each++) {
-        error = gs_table_doubts_report(each->doubts, &reader->fields.fields[each->number].column, path,
-                                       reader->sheet.names[each->number], folder);
+/* Reports the cells that would be lost, and the rows that are probably none. */
+static void check_layout(const struct table_reader *reader) {
+    if (reader->sheet.lost_line > 0) {
+        REPORT(reader, reader->sheet.lost_line, "%s",
+               "this line may be a divider or a row; delete it, or put an apostrophe before one of its cells");
     }
-    for (uint32_t i = 0; error == 0 && i < reader->fields.count; i++) {
+    if (reader->stray.line > 0) {
+        REPORT(reader, reader->stray.line,
+               "\"%s\" may be a total or a row; delete it, or end the column's name with :text", reader->stray.text);
+    }
+    for (uint32_t i = 0; i < reader->fields.count; i++) {
         const struct gs_import_field *field = &reader->fields.fields[i];
-        const struct gs_buffer *example = &field->warnings.example;
         if (field->left_out != NULL && field->column.filled > 0) {
-            error =
-                gs_schema_folder_say(folder, &folder->traps, "%s:%llu: column %u %s, and is skipped; name or delete it",
-                                     path, (unsigned long long)field->column.first.line, i + 1, field->left_out);
-        } else if (example->length > 0) {
-            error = gs_schema_folder_say(folder, &folder->notes,
-                                         "%s: column \"%s\": %.*s; :text after its name prevents that", path,
-                                         reader->sheet.names[i], (int)example->length, (const char *)example->bytes);
+            REPORT(reader, field->column.first.line,
+                   "column %u %s in line %llu; name or delete it, or begin a title with \"# \"", i + 1, field->left_out,
+                   (unsigned long long)reader->sheet.header_line);
         }
     }
-    return error;
+    if (!reader->sheet.is_json) {
+        check_names(reader);
+    }
+}
+
+static void add_notes(const struct table_reader *reader) {
+    struct gs_schema_folder *folder = reader->folder;
+    if (reader->sheet.lacks_ids) {
+        (void)gs_schema_folder_say(folder, &folder->notes,
+                                   "%s has no column id, so its rows have the ids 1, 2, 3 and so on", reader->path);
+    }
+    if (reader->sheet.skipped_line > 0) {
+        (void)gs_schema_folder_say(folder, &folder->notes,
+                                   "%s: headings and descriptions, such as line %llu, are skipped", reader->path,
+                                   (unsigned long long)reader->sheet.skipped_line);
+    }
+    for (uint32_t i = 0; i < reader->fields.count; i++) {
+        const struct gs_buffer *example = &reader->fields.fields[i].warnings.example;
+        if (example->length > 0) {
+            (void)gs_schema_folder_say(folder, &folder->notes,
+                                       "%s: column \"%s\": %.*s; :text after its name prevents that", reader->path,
+                                       reader->sheet.names[i], (int)example->length, (const char *)example->bytes);
+        }
+    }
+}
+
+static void find_bits(const struct table_reader *reader, struct gs_arena *arena, struct gs_schema_table *table) {
+    for (const struct column *each = reader->columns; each < reader->columns + reader->column_count; each++) {
+        const struct gs_import_field *field = &reader->fields.fields[each->number];
+        const enum gs_sheet_kind kind = field->column.kind;
+        if (!each->has_suffix && (field->column.is_guessed || kind == GS_SHEET_INTEGER || kind == GS_SHEET_NUMBER) &&
+            field->doubts.zeros > 0 && field->doubts.zeros + field->doubts.ones == field->column.filled) {
+            const struct gs_slice name = each->path.names[each->path.depth - 1];
+            const struct gs_schema_bits bits = {
+                table->bits, {gs_arena_copy(arena, name.bytes, name.length), name.length}, field->column.first.line};
+            table->bits = gs_arena_copy(arena, &bits, sizeof bits);
+        }
+    }
 }
 
 /* The table's columns are the id, and then those of the reader. */
@@ -595,90 +631,49 @@ static void close_reader(struct table_reader *reader) {
     gs_buffer_close(&reader->header);
 }
 
-/* If the file has no header either, the reader keeps `error` and its problem. */
-static int read_numbered_rows(struct table_reader *reader, bool is_json, int error) {
-    const struct gs_sheet_options options = {.is_json = is_json};
+/* A folder may have files of both kinds, so its encoding applies only to those that are not UTF-8. */
+static int read_file(struct table_reader *reader) {
     const struct gs_sheet_source source = {read_bytes, &reader->file};
-    struct gs_sheet sheet;
-    if (gs_sheet_open(&sheet, &source, &options, &(struct gs_problem){0}) != 0) {
-        return error;
+    struct gs_sheet_options options = {.id = "id", .is_json = gs_sheet_has_json_name(reader->path), .is_table = true};
+    int error = gs_sheet_open(&reader->sheet, &source, &options, &reader->problem);
+    if (error == GS_EUTF8 && reader->folder->encoding != NULL) {
+        options.encoding = reader->folder->encoding;
+        reader->problem = (struct gs_problem){};
+        error = gs_sheet_open(&reader->sheet, &source, &options, &reader->problem);
     }
-    const bool lacks_names = !sheet.is_json && gs_sheet_is_among((uint8_t)sheet.names[0][0], "0123456789");
-    gs_sheet_close(&sheet);
-    if (lacks_names) {
-        return error;
-    }
-    const int file = reader->file;
-    const size_t bytes_max = reader->bytes_max;
-    const struct gs_schema_folder *folder = reader->folder;
-    const struct gs_schema_table *in_force = reader->in_force;
-    close_reader(reader);
-    memset(reader, 0, sizeof *reader); /* a compound literal could need as much of the stack again */
-    reader->file = file;
-    reader->bytes_max = bytes_max;
-    reader->folder = folder;
-    reader->in_force = in_force;
-    reader->has_ids = true;
-    error = gs_sheet_open(&reader->sheet, &source, &options, &reader->problem);
+    reader->key = reader->sheet.id != UINT32_MAX ? reader->sheet.id : reader->sheet.first;
     return error != 0 ? error : read_rows(reader);
 }
 
-/* Release 0.5 skips a file without the column id or id:text, unless the table is needed. */
-static int read_file(struct table_reader *reader, bool is_json, bool is_needed) {
-    static const char *const ids[] = {"id", "id:text", "id:integer", "id:number"};
-    const struct gs_sheet_source source = {read_bytes, &reader->file};
-    int error = gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){.id = ids[0], .is_json = is_json},
-                              &reader->problem);
-    for (size_t i = 1; error != 0 && i < (is_needed ? sizeof ids / sizeof *ids : 2); i++) {
-        if (gs_sheet_open(&reader->sheet, &source, &(struct gs_sheet_options){.id = ids[i], .is_json = is_json},
-                          &(struct gs_problem){0}) == 0) {
-            reader->has_text_ids = reader->ids.is_trusted = i == 1;
-            reader->needs_integer_ids = i > 1;
-            error = reader->problem.code = 0;
-        }
-    }
-    if (error == 0) {
-        reader->has_ids = !reader->sheet.is_json;
-        error = read_rows(reader);
-    }
-    return error == GS_EINVAL && is_needed && !reader->has_ids ? read_numbered_rows(reader, is_json, error) : error;
-}
-
-int gs_schema_table_read(const char *path, size_t bytes_max, bool is_needed, struct gs_schema_folder *folder,
-                         struct gs_schema_table *table, struct gs_problem *problem) {
+void gs_schema_table_read(const char *path, size_t bytes_max, struct gs_schema_folder *folder,
+                          struct gs_schema_table *table) {
     struct table_reader reader = {
-        .file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), .bytes_max = bytes_max, .folder = folder};
+        .file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), .path = path, .bytes_max = bytes_max, .folder = folder};
     struct stat about;
     int error = 0;
-    reader.in_force = folder->in_force != NULL ? gs_schema_folder_find_table(folder->in_force, table->name) : NULL;
     if (reader.file < 0 || fstat(reader.file, &about) != 0) {
         error = gs_problem_set(&reader.problem, GS_EIO, "", "%s", strerror(errno));
-    } else {
-        error = about.st_size > GS_REVISION_TABLE_BYTES_MAX
-                    ? GS_ETOOBIG
-                    : read_file(&reader, gs_sheet_has_json_name(path), is_needed);
+    } else if (about.st_size > GS_REVISION_TABLE_BYTES_MAX) {
+        error = gs_problem_set(&reader.problem, GS_ETOOBIG, "", "a table may have at most %d MiB",
+                               GS_REVISION_TABLE_BYTES_MAX >> 20);
     }
-    table->drops_suffix = reader.drops_suffix;
+    error = error != 0 ? error : read_file(&reader);
     error = error != 0 ? error : build(&reader, &folder->arena, table);
     error = error != 0 ? error : add_locations(&reader, path, &folder->arena, table);
-    error = error != 0 ? error : check_layout(&reader, path, folder);
-    error = error != 0 ? error : add_notes(&reader, path, folder);
-    if (error == 0 && table->is_numbered && reader.column_count > 1) {
-        gs_table_doubts_find_key(find_first_name(&reader, table), !reader.sheet.is_json, table);
-    }
-    if (error == GS_ETOOBIG && reader.problem.code == 0) {
-        (void)gs_problem_set(&reader.problem, error, "", "a table may have at most %d MiB",
-                             GS_REVISION_TABLE_BYTES_MAX >> 20);
-    }
     if (error != 0) {
-        error = reader.has_ids || error == GS_ENOMEM ? (error == GS_ENOTFOUND ? GS_EINVAL : error) : GS_ENOTFOUND;
-        describe(&reader, path, error, problem);
+        describe(&reader, error, &folder->arena, table);
+    } else {
+        check_layout(&reader);
+        add_notes(&reader);
+        find_bits(&reader, &folder->arena, table);
+    }
+    if (error == 0 && table->is_numbered && reader.column_count > 1) {
+        gs_schema_table_find_key(find_first_name(&reader, table), !reader.sheet.is_json, table);
     }
     if (reader.file >= 0) {
         (void)close(reader.file);
     }
     close_reader(&reader);
-    return error;
 }
 
 static int find_page(void *context, uint32_t number, struct gs_slice *ret_bytes) {

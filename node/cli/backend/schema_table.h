@@ -4,14 +4,13 @@
 
 #include "node/cli/backend/schema_folder.h"
 
-/* Fills in `table`, except for its name, in the folder's arena, and adds to the folder's `notes` and `traps`. The
- * folder must already have its actions. If the table `is_needed` and has no ids, the positions of its rows become their
- * ids.
+/* Fills in `table`, except for its name, in the folder's arena. Rows and columns with two readings go to the folder's
+ * `errors`. If the file has no ids, the positions of its rows become their ids.
  *
- * Returns 0 or an error, whose detail names the file and the line. The error is GS_ENOTFOUND if no row has an id, so
- * that the file may not be meant as a table. It is GS_ETOOBIG as soon as the image must exceed `bytes_max`. */
-int gs_schema_table_read(const char *path, size_t bytes_max, bool is_needed, struct gs_schema_folder *folder,
-                         struct gs_schema_table *table, struct gs_problem *problem);
+ * An invalid file sets the table's `error`, which names the file and the line. So does a table whose image must exceed
+ * `bytes_max`. */
+void gs_schema_table_read(const char *path, size_t bytes_max, struct gs_schema_folder *folder,
+                          struct gs_schema_table *table);
 
 /* Calls `visit` for each row of an image, in order. Returns 0, GS_ENOMEM, GS_EFORMAT or the first error of `visit`. */
 int gs_schema_table_visit(struct gs_slice image, int (*visit)(void *context, uint32_t index, struct gs_slice row),

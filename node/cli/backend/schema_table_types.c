@@ -90,18 +90,18 @@ static int see_row(void *context, uint32_t index, struct gs_slice row) {
     return see_items(survey, row);
 }
 
-static void begin_warning(const struct gs_schema_table *table, const struct column *column) {
+static void begin_message(const struct gs_schema_table *table, const struct column *column) {
     if (table->path != NULL) {
-        gs_print("warning: %s:%llu: ", table->path, (unsigned long long)table->lines[column->row]);
+        gs_print("error: %s:%llu: ", table->path, (unsigned long long)table->lines[column->row]);
     } else {
         gs_print("warning: table %s: ", table->name);
     }
     gs_print("column \"%.*s\" ", (int)column->entry.key.length, (const char *)column->entry.key.bytes);
 }
 
-static void warn_of_type(const struct gs_schema_table *table, const struct column *column) {
+static void report_type(const struct gs_schema_table *table, const struct column *column) {
     const char *joint = "";
-    begin_warning(table, column);
+    begin_message(table, column);
     gs_print("has %s, but ", type_names[column->added]);
     for (unsigned type = 0; type < TYPE_COUNT; type++) {
         if ((column->types[BEFORE] & 1U << type) != 0) {
@@ -112,22 +112,22 @@ static void warn_of_type(const struct gs_schema_table *table, const struct colum
     gs_print(" in the revision in force; if code and stored data allow for that, accept it with --changed-types\n");
 }
 
-int gs_schema_table_check_types(struct gs_slice before, const struct gs_schema_table *table, uint32_t *warning_count) {
+int gs_schema_table_check_types(struct gs_slice before, const struct gs_schema_table *table, uint32_t *count) {
     struct survey survey = {.side = BEFORE};
     survey.last = &survey.first;
     int error = gs_schema_table_visit(before, see_row, &survey);
     survey.side = AFTER;
     error = error != 0 ? error : gs_schema_table_visit(table->image, see_row, &survey);
     if (error == 0 && table->is_numbered && survey.had_own_ids) {
-        gs_print("warning: %s:1: the column id of the revision in force is missing, so the rows get other ids; restore "
+        gs_print("error: %s:1: the column id of the revision in force is missing, so the rows get other ids; restore "
                  "it, or accept that with --changed-types\n",
                  table->path);
-        *warning_count += 1;
+        *count += 1;
     }
     for (const struct column *column = survey.first; error == 0 && column != NULL; column = column->next) {
         if (column->types[BEFORE] != 0 && added_types(column) != 0) {
-            warn_of_type(table, column);
-            *warning_count += 1;
+            report_type(table, column);
+            *count += 1;
         }
     }
     gs_buffer_close(&survey.name);

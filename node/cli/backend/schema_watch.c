@@ -222,22 +222,6 @@ static bool is_same(struct gs_folder_stamp a, struct gs_folder_stamp b) {
     return memcmp(a.hash, b.hash, sizeof a.hash) == 0;
 }
 
-/* If the directory has files in data/ that its own code does not use, the node may need them. GS_EBUSY: try again. */
-static int scan(struct gs_schema_client *client, struct gs_schema_folder *folder, struct gs_problem *problem) {
-    struct gs_schema_folder stored = {0};
-    int error = gs_schema_folder_scan(client->directory, folder, problem);
-    if (error == 0 && folder->skips_data && gs_revision_read_stored(client, &stored, &(bool){false})) {
-        gs_schema_folder_close(folder);
-        *folder = (struct gs_schema_folder){.shards = &stored, .shard_count = 1};
-        error = gs_schema_folder_scan(client->directory, folder, problem);
-        folder->shards = NULL;
-    } else if (error == 0 && folder->skips_data) {
-        error = gs_problem_set(problem, is_transient(client) ? GS_EBUSY : GS_EIO, NULL, "%s", client->error);
-    }
-    gs_schema_folder_close(&stored);
-    return error;
-}
-
 /* Applies the directory, and replaces `loaded` with it. Does nothing if the directory no longer matches `stamp`. */
 static enum gs_schema_load load(struct gs_schema_watch *watch, struct gs_folder_stamp stamp,
                                 struct gs_schema_folder *loaded) {
@@ -246,10 +230,10 @@ static enum gs_schema_load load(struct gs_schema_watch *watch, struct gs_folder_
     struct gs_problem problem = {0};
     enum gs_schema_load result = GS_SCHEMAS_FAILED;
     client.http = connect_to_node(watch);
-    const int error = client.http != NULL ? scan(&client, &folder, &problem) : 0;
-    if (error != 0 && error != GS_EBUSY) {
+    const int error = gs_schema_folder_scan(client.directory, &folder, &problem);
+    if (error != 0) {
         (void)report(watch, problem.detail);
-    } else if (error != 0 || !is_same(stamp, gs_schema_folder_stamp(client.directory))) {
+    } else if (!is_same(stamp, gs_schema_folder_stamp(client.directory))) {
         result = GS_SCHEMAS_LOADING;
     } else if (client.http == NULL || gs_schema_lint(client.directory, NULL, &folder) != 0) {
         (void)report(watch, "out of memory");

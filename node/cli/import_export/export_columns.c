@@ -4,6 +4,7 @@
 #include "node/sheet/ids.h"
 #include "node/sheet/spelled.h"
 #include "node/sheet/split.h"
+#include "node/sheet/type_names.h"
 
 #include <globalstate/json.h>
 
@@ -46,6 +47,17 @@ static bool needs_json(struct gs_slice text, const struct gs_export_style *style
            (gs_spelled_closes_quotation(text) && gs_spelled_needs_apostrophe(text));
 }
 
+static void see_answer(struct gs_export_column *column, struct gs_slice text) {
+    bool is_on = false;
+    if (!gs_spelled_needs_apostrophe(text)) {
+        const bool is_answer = gs_spelled_answer_read(text, &is_on);
+        column->texts++;
+        column->answers += is_answer;
+        column->has_no |= is_answer && !is_on;
+        column->has_clear_answer |= is_answer && (is_on || text.length > 1);
+    }
+}
+
 static uint32_t kind_of(struct gs_export_column *column, const struct gs_export_style *style, struct gs_slice value) {
     switch (gs_value_kind(value)) {
     case GS_KIND_NIL:
@@ -56,6 +68,7 @@ static uint32_t kind_of(struct gs_export_column *column, const struct gs_export_
     case GS_KIND_DOUBLE:
         return see_number(column, style, value);
     case GS_KIND_STR:
+        see_answer(column, text_of(value));
         return needs_json(text_of(value), style) ? TEXT | VALUE : TEXT;
     default:
         return VALUE;
@@ -206,7 +219,8 @@ int gs_export_columns_settle(struct gs_export_columns *columns) {
     for (uint32_t i = 0; i < columns->count; i++) {
         struct gs_export_column *column = &columns->columns[i];
         column->is_used = (column->is_used && !is_part(columns, column->pointer)) || column->is_whole;
-        if (column->kinds == NUMBER && !column->has_other_numbers && gs_import_names_days(column->pointer)) {
+        if ((column->kinds == NUMBER && !column->has_other_numbers && gs_import_names_days(column->pointer)) ||
+            (column->has_no && column->has_clear_answer && column->answers * 2 > column->texts)) {
             column->kinds |= VALUE;
         }
     }
@@ -345,6 +359,9 @@ static void write_value(const struct gs_export_column *column, const struct gs_e
         json.bytes[json.length - 4] == (uint8_t)style->mark && memchr(json.bytes, 'e', json.length) == NULL) {
         gs_buffer_byte(&json, '0');
     }
+    if (kind == GS_KIND_DOUBLE && gs_sheet_may_be_list(gs_slice_make(json.bytes, json.length), style->separator)) {
+        gs_buffer_byte(&json, '0');
+    }
     if (style->is_for_excel && json.failed == 0 && is_long_integer(value, gs_slice_make(json.bytes, json.length))) {
         gs_buffer_byte(out, '\'');
     }
@@ -386,7 +403,8 @@ int gs_export_write_row(struct gs_export_columns *columns, const struct gs_expor
     memset(columns->cells, 0, ((size_t)columns->count + 1) * sizeof *columns->cells);
     int error = visit_members(&walk, state, 0);
     gs_buffer_close(&walk.pointer);
-    gs_buffer_text(out, is_changed(id) || names_id(id, style) || gs_sheet_id_is_total(id) ? "'" : "");
+    const bool is_type = gs_sheet_type_read(id, &(struct gs_sheet_type){});
+    gs_buffer_text(out, is_changed(id) || names_id(id, style) || gs_sheet_id_is_total(id) || is_type ? "'" : "");
     gs_buffer_append(out, id.bytes, id.length);
     for (uint32_t i = 0; i < columns->count; i++) {
         gs_buffer_byte(out, (uint8_t)style->separator);

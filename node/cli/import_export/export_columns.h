@@ -13,12 +13,14 @@
 #include <stdbool.h>
 
 struct gs_export_column {
-    char *pointer;          /* the JSON Pointer of the column's field; owned */
-    uint32_t kinds;         /* a bit set of the kinds of values seen */
-    bool has_other_numbers; /* the column has a number that cannot be a spreadsheet's numeric form of a date */
-    uint32_t parts;         /* for a top-level field, the number of nested members that have columns */
-    bool is_used;           /* at least one row has a value in this column */
-    bool is_whole;          /* the field is a map with too many members for columns, and is written as JSON */
+    char *pointer;                 /* the JSON Pointer of the column's field; owned */
+    uint32_t kinds;                /* a bit set of the kinds of values seen */
+    bool has_other_numbers;        /* the column has a number that cannot be a spreadsheet's numeric form of a date */
+    uint64_t texts, answers;       /* the numbers of texts, and of those that may be booleans, such as "no" */
+    bool has_no, has_clear_answer; /* one of these means false, and one is true or a word, unlike "F" */
+    uint32_t parts;                /* for a top-level field, the number of nested members that have columns */
+    bool is_used;                  /* at least one row has a value in this column */
+    bool is_whole;                 /* the field is a map with too many members for columns, and is written as JSON */
 };
 
 struct gs_export_columns {

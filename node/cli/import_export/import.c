@@ -128,6 +128,41 @@ static int ask_node(struct import *import) {
     return error != 0 ? gs_cli_fail("import", "%s", problem.code != 0 ? problem.detail : gs_error_message(error)) : 0;
 }
 
+static int check_doubts(const struct import *import, struct gs_problem *problem) {
+    const struct gs_sheet *sheet = &import->sheet;
+    for (uint32_t i = 0; i < import->fields.count; i++) {
+        const struct gs_import_field *field = &import->fields.fields[i];
+        const struct gs_sheet_doubt doubt =
+            gs_sheet_doubts_find(&field->doubts, &field->column, i == sheet->first && !field->column.is_verbatim);
+        if (doubt.cell != NULL && i != sheet->id && field->left_out == NULL &&
+            (doubt.other != GS_SHEET_NUMBER || import->wishes.said.mark == 0)) {
+            return gs_problem_set(problem, GS_EINVAL, "", "column \"%s\": \"%s\" (line %llu) %s, or %s--text COLUMN",
+                                  sheet->names[i], doubt.cell->text, (unsigned long long)doubt.cell->line, doubt.text,
+                                  doubt.other == GS_SHEET_SWITCH   ? "declare a boolean in the schema, or specify "
+                                  : doubt.other == GS_SHEET_NUMBER ? "specify --decimal comma or "
+                                                                   : "specify ");
+        }
+    }
+    return 0;
+}
+
+/* \N is text in a column of --text, unless the file is from a database that writes it for null. */
+static int check_nulls(const struct import *import, struct gs_problem *problem) {
+    bool is_elsewhere = import->sheet.separator == '\t';
+    uint32_t found = UINT32_MAX;
+    for (uint32_t i = 0; i < import->fields.count; i++) {
+        const struct gs_import_field *field = &import->fields.fields[i];
+        is_elsewhere |= field->null_line > 0 && !field->column.is_verbatim;
+        found = field->null_line > 0 && field->column.is_verbatim ? i : found;
+    }
+    return import->has_dialect || !is_elsewhere || found == UINT32_MAX
+               ? 0
+               : gs_problem_set(problem, GS_EINVAL, "",
+                                "column \"%s\": \\N (line %llu) may be text or a database null; specify --dialect "
+                                "quoted for text, or --empty '\\N'",
+                                import->sheet.names[found], (unsigned long long)import->fields.fields[found].null_line);
+}
+
 /* The first pass examines the file's contents. */
 static int survey(struct import *import) {
     struct gs_progress progress;
@@ -136,6 +171,9 @@ static int survey(struct import *import) {
     const struct gs_schema *schema = import->known.has_schema ? &import->known.schema : NULL;
     int error = gs_import_fields_follow(&import->fields, &import->sheet, schema, &import->wishes, &problem);
     int got = 1;
+    if (error == 0) {
+        import->fields.fields[import->sheet.id].column.is_literal = import->ids.is_trusted;
+    }
     gs_progress_start(&progress, "reading", "bytes", import->size, import->json);
     while (error == 0 && (got = gs_sheet_next(&import->sheet, &row)) == 1) {
         import->totals.rows++;
@@ -144,7 +182,7 @@ static int survey(struct import *import) {
             error = error != 0 ? error : gs_sheet_ids_see(&import->ids, &row.cells[import->sheet.id]);
         }
         if (error == 0 && row.problem.code == 0) {
-            gs_import_fields_see(&import->fields, &row);
+            gs_import_fields_see(&import->fields, &import->sheet, &row);
         }
         if (import->size > SURVEY_SHOWN_BYTES && import->totals.rows % 1024 == 0) {
             gs_progress_update(&progress, gs_sheet_position(&import->sheet));
@@ -163,7 +201,10 @@ static int survey(struct import *import) {
                                (unsigned long long)splitter->escape_line);
     }
     gs_sheet_ids_decide(&import->ids);
+    error = error != 0 ? error : check_nulls(import, &problem);
+    error = error != 0 ? error : gs_import_fields_check_descriptions(&import->fields, &import->sheet, &problem);
     error = error != 0 ? error : gs_import_fields_decide(&import->fields, &import->sheet, &import->wishes, &problem);
+    error = error != 0 ? error : check_doubts(import, &problem);
     if (error != 0) {
         return gs_cli_fail("import", "%s: %s", import->path,
                            problem.code != 0 ? problem.detail : gs_error_message(error));
@@ -452,7 +493,7 @@ int gs_cli_import(int argc, char **argv) {
         {"dry-run", "preview columns and rejected rows without writing", .flag = &import.dry},
         {"column", "\"NAME=FIELD\" maps a column to a field; \"NAME=\" skips it", .value = columns, .max = WISHES_MAX,
          .count = &import.wishes.column_count},
-        {"text", "import this column as text, without converting numbers or dates", .value = texts, .max = WISHES_MAX,
+        {"text", "import this column's cells as text, exactly as they are written", .value = texts, .max = WISHES_MAX,
          .count = &import.wishes.text_count},
         {"numbers", "import this column's cells or list elements as numbers", .value = numbers, .max = WISHES_MAX,
          .count = &import.wishes.number_count},
@@ -460,7 +501,7 @@ int gs_cli_import(int argc, char **argv) {
          .value = &given.dialect},
         {"decimal", "decimal mark: point or comma (default: detected from the file)", .value = &given.decimal},
         {"dates", "date order: day-first or month-first (default: detected from the file)", .value = &given.dates},
-        {"encoding", "file encoding, such as WINDOWS-1250 (default: detected from the file)",
+        {"encoding", "encoding of a file without a byte-order mark, such as WINDOWS-1250 (default: UTF-8)",
          .value = &import.options.encoding},
         {"separator", "cell separator: one character, or tab (default: detected from the file)",
          .value = &given.separator},

@@ -1,5 +1,8 @@
 #include "node/cli/import_export/import_fields.h"
 
+#include "node/sheet/layout.h"
+#include "node/sheet/spelled.h"
+
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
 #include <globalstate/traits.h>
@@ -165,8 +168,9 @@ static bool is_empty_mark(const struct gs_import_field *field) {
     return field->pointer.length > 0 && strcmp((const char *)field->pointer.bytes, "/" GS_IMPORT_EMPTY) == 0;
 }
 
-static int make_field(struct gs_import_field *field, const struct gs_sheet *sheet, const char *name,
+static int make_field(struct gs_import_field *field, const struct gs_sheet *sheet, uint32_t number,
                       const struct gs_schema *schema, const struct gs_import_column_options *wishes) {
+    const char *name = sheet->names[number];
     name += !sheet->is_json && strncmp(name, "'/", 2) == 0; /* it keeps the blanks at the pointer's ends */
     static const char json[] = GS_IMPORT_JSON;
     const char *wish = wish_for(wishes, name);
@@ -193,6 +197,11 @@ static int make_field(struct gs_import_field *field, const struct gs_sheet *shee
         return 0;
     }
     apply_schema(field, schema, wishes->names, sheet->is_json);
+    const struct gs_sheet_type type = sheet->is_json ? (struct gs_sheet_type){} : sheet->types[number];
+    if (type.kind != GS_SHEET_ANY && (field->column.kind == GS_SHEET_ANY || field->column.is_likely ||
+                                      (field->column.kind == GS_SHEET_LIST && type.kind == GS_SHEET_LIST))) {
+        gs_sheet_column_declare(&field->column, type);
+    }
     if (is_among(wishes->numbers, wishes->number_count, name)) {
         bool is_open = field->column.kind == GS_SHEET_ANY || field->column.is_likely;
         field->column.has_numbers = true;
@@ -201,8 +210,8 @@ static int make_field(struct gs_import_field *field, const struct gs_sheet *shee
     }
     field->column.kind = is_marked ? GS_SHEET_VALUE : field->column.kind;
     if (is_among(wishes->texts, wishes->text_count, name)) {
-        field->column.kind = GS_SHEET_TEXT;
-        field->column.is_literal = true;
+        gs_sheet_column_declare(&field->column, (struct gs_sheet_type){.kind = GS_SHEET_TEXT});
+        field->column.is_verbatim = true;
     }
     gs_buffer_text(&field->op, "{\"op\":\"set\",\"path\":");
     gs_json_write_string(field->pointer.bytes, field->pointer.length - 1, &field->op);
@@ -266,7 +275,7 @@ int gs_import_fields_follow(struct gs_import_fields *fields, const struct gs_she
         if (number == sheet->id) {
             continue;
         }
-        int error = make_field(&fields->fields[number], sheet, sheet->names[number], schema, wishes);
+        int error = make_field(&fields->fields[number], sheet, number, schema, wishes);
         error = error != 0 ? error : check_twice(fields, number, sheet, problem);
         if (error != 0) {
             return error;
@@ -276,10 +285,59 @@ int gs_import_fields_follow(struct gs_import_fields *fields, const struct gs_she
     return 0;
 }
 
-void gs_import_fields_see(struct gs_import_fields *fields, const struct gs_sheet_row *row) {
-    for (uint32_t i = 0; i < row->count && i < fields->count; i++) {
-        gs_sheet_column_see(&fields->fields[i].column, &row->cells[i], row->line);
+void gs_import_fields_see(struct gs_import_fields *fields, const struct gs_sheet *sheet,
+                          const struct gs_sheet_row *row) {
+    if (sheet->named > 1 && gs_sheet_first_filled(row) == sheet->id && gs_sheet_count_filled(row) == 1) {
+        return; /* a heading says nothing about the ids */
     }
+    for (uint32_t i = 0; i < row->count && i < fields->count; i++) {
+        struct gs_import_field *field = &fields->fields[i];
+        gs_sheet_column_see(&field->column, &row->cells[i], row->line);
+        gs_sheet_doubts_see(&field->doubts, &field->column, &row->cells[i], sheet->separator, row->line);
+        if (sheet->splitter.has_null && field->null_line == 0 && gs_slice_is(row->cells[i].whole, "\\N")) {
+            field->null_line = row->line;
+        }
+    }
+}
+
+int gs_import_fields_check_descriptions(const struct gs_import_fields *fields, const struct gs_sheet *sheet,
+                                        struct gs_problem *problem) {
+    enum { DESCRIPTIONS_MAX = 3 };
+    const struct gs_import_field *found = NULL;
+    uint64_t line = UINT64_MAX;
+    uint64_t evidence = 0;
+    for (uint32_t i = 0; i < fields->count; i++) {
+        const uint64_t first = fields->fields[i].column.first.line;
+        line = first > 0 && first < line ? first : line;
+    }
+    for (const struct gs_import_field *each = fields->fields; each < fields->fields + fields->count; each++) {
+        const struct gs_sheet_column *column = &each->column;
+        const struct gs_slice odd = gs_slice_make(column->odd.text, strlen(column->odd.text));
+        const uint64_t leading = each->doubts.leading;
+        if (column->numbers == 0 || column->first.line != line || column->kind == GS_SHEET_TEXT ||
+            each->left_out != NULL) {
+            continue;
+        }
+        if (leading == 0) {
+            return 0;
+        }
+        if (leading <= DESCRIPTIONS_MAX && leading + column->numbers + column->exact == column->filled &&
+            !gs_sheet_is_word_for_nothing(odd) && !gs_spelled_is_failure(odd) &&
+            !gs_sheet_is_among((uint8_t)column->odd.text[0], "0123456789")) {
+            evidence += column->numbers > leading || sheet->types_line > 0 ? 2 : 1;
+            found = each;
+        }
+    }
+    if (evidence < 2) {
+        return 0;
+    }
+    const uint32_t number = (uint32_t)(found - fields->fields);
+    return gs_problem_set(
+        problem, GS_EINVAL, "",
+        "line %llu may describe the columns%s, because \"%s\" is above the numbers of \"%s\"; begin a "
+        "description or a title with \"# \"; otherwise specify %s",
+        (unsigned long long)line, sheet->lacks_ids ? " or be the header" : "", found->column.odd.text,
+        sheet->names[number], number == sheet->id ? "--trust-ids" : "--text COLUMN, or correct the cell");
 }
 
 static bool contains_any(const char *name, const char *const *words, size_t count) {

@@ -3,7 +3,7 @@
 #define GS_NODE_CLI_IMPORT_EXPORT_IMPORT_FIELDS_H
 
 #include "node/cli/import_export/import_warnings.h"
-#include "node/sheet/column.h"
+#include "node/sheet/doubts.h"
 #include "node/sheet/sheet.h"
 
 #include <globalstate/schema.h>
@@ -22,7 +22,7 @@ struct gs_import_column_options {
     const struct gs_schema *names; /* the field names found in existing aggregates, without types; or NULL */
     const char *const *columns;
     uint32_t column_count;
-    const char *const *texts; /* names of columns that are imported as literal text */
+    const char *const *texts; /* names of columns that are imported exactly as they are written */
     uint32_t text_count;
     const char *const *numbers; /* names of columns whose cells, or the elements of whose lists, are numbers */
     uint32_t number_count;
@@ -31,6 +31,7 @@ struct gs_import_column_options {
 
 struct gs_import_field {
     struct gs_sheet_column column;
+    struct gs_sheet_doubts doubts;
     struct gs_buffer pointer; /* the field's NUL-terminated JSON Pointer; empty if the column is omitted */
     struct gs_buffer source;  /* the JSON Pointer derived from the column's name, before the user's mapping */
     struct gs_import_warnings warnings;
@@ -40,8 +41,9 @@ struct gs_import_field {
     const char *type;       /* the field's type in the schema, or NULL if it is not declared */
     bool has_names;         /* the column lists used `once` names (GS_IMPORT_NAMES) */
     bool takes_null;
-    bool shows_list; /* the field is a multi-value register: read as an array, written as one value */
-    uint32_t twin;   /* the 1-based number of an earlier column that maps to this field under another name, or 0 */
+    bool shows_list;    /* the field is a multi-value register: read as an array, written as one value */
+    uint64_t null_line; /* the first line with \N that no option declares as empty, or 0 */
+    uint32_t twin;      /* the 1-based number of an earlier column that maps to this field under another name, or 0 */
 };
 
 struct gs_import_fields {
@@ -55,7 +57,12 @@ struct gs_import_fields {
 int gs_import_fields_follow(struct gs_import_fields *fields, const struct gs_sheet *sheet,
                             const struct gs_schema *schema, const struct gs_import_column_options *wishes,
                             struct gs_problem *problem);
-void gs_import_fields_see(struct gs_import_fields *fields, const struct gs_sheet_row *row);
+void gs_import_fields_see(struct gs_import_fields *fields, const struct gs_sheet *sheet,
+                          const struct gs_sheet_row *row);
+/* Returns GS_EINVAL if the first rows have words above all columns of numbers, so that they may describe the columns.
+ * Call it before gs_import_fields_decide. */
+int gs_import_fields_check_descriptions(const struct gs_import_fields *fields, const struct gs_sheet *sheet,
+                                        struct gs_problem *problem);
 /* Determines each column's type after all rows were examined. Returns GS_EINVAL if a column is ambiguous. */
 int gs_import_fields_decide(struct gs_import_fields *fields, const struct gs_sheet *sheet,
                             const struct gs_import_column_options *wishes, struct gs_problem *problem);

@@ -93,7 +93,7 @@ static void write_plan(const char *file, const char *type, const struct gs_sheet
     gs_json_text(&out, "file", file);
     gs_json_text(&out, "aggregateType", type);
     gs_json_text(&out, "form", sheet->is_json ? "json" : "csv");
-    gs_json_text(&out, "encoding", sheet->encoding.name);
+    gs_json_text(&out, "encoding", sheet->text.encoding);
     if (!sheet->is_json) {
         gs_json_slice(&out, "separator", gs_slice_make(&sheet->separator, 1));
         gs_json_uint(&out, "headerLine", sheet->header_line);
@@ -131,6 +131,10 @@ static void warn(const struct gs_sheet *sheet, const struct gs_import_fields *fi
                 sheet->names[i], (const char *)field->alike.bytes, sheet->names[i], (const char *)field->alike.bytes);
         }
     }
+    if (sheet->skipped_line > 0) {
+        gs_print_to(stderr, "note: headings and descriptions, such as line %llu, are skipped\n",
+                    (unsigned long long)sheet->skipped_line);
+    }
     if (sheet->separator == '\t' && sheet->splitter.escape_line > 0) {
         gs_print_to(
             stderr,
@@ -146,10 +150,12 @@ void gs_import_show_plan(const char *file, const char *type, const struct gs_she
         write_plan(file, type, sheet, fields, rows);
         return;
     }
-    gs_print("%s: %s, %s%s", file, format_of(sheet), sheet->encoding.name,
-             sheet->encoding.from_page ? " (detected from the text)" : "");
+    gs_print("%s: %s, %s", file, format_of(sheet), sheet->text.encoding);
     if (!sheet->is_json) {
         gs_print(", header on line %llu", (unsigned long long)sheet->header_line);
+    }
+    if (sheet->types_line > 0) {
+        gs_print(", types on line %llu", (unsigned long long)sheet->types_line);
     }
     gs_print(", %llu rows\n  %-20s id\n", (unsigned long long)rows, sheet->names[sheet->id]);
     for (uint32_t i = 0; i < fields->count; i++) {

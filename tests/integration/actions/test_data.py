@@ -13,7 +13,7 @@ from support.cluster import Cluster
 from support.run_seed import SEED
 
 PROGRAM = sys.argv.pop(1)
-QUERY = {"actions/query.lua": action("return ctx.data(args.table, args.column, args.value)")}
+QUERY = {"actions/query.lua": action("return ctx.data(args.table, args.column, args.value)"), "data/.tables": "*"}
 
 
 class Tables(unittest.TestCase):
@@ -21,14 +21,14 @@ class Tables(unittest.TestCase):
     def setUpClass(cls):
         cls.node = cls.enterClassContext(Cluster(PROGRAM, regions=["eu-west"]))["eu-west"]
 
-    def deploy(self, files):
-        done = apply(self.node, {**QUERY, **files}, "--prune", "--strict", "--changed-types")
+    def deploy(self, files, *flags):
+        done = apply(self.node, {**QUERY, **files}, "--prune", "--strict", "--changed-types", *flags)
         self.assertEqual(done.returncode, 0, done)
 
-    def warnings(self, files, *flags):
-        """Returns the warnings that stop --strict, each from the name of its file on."""
-        done = apply(self.node, {**QUERY, **files}, "--prune", "--strict", *flags)
-        found = [line.split("data/")[-1] for line in (done.stdout + done.stderr).splitlines() if "warning: " in line]
+    def errors(self, files, *flags):
+        """Returns the errors that stop the deployment, each from the name of its file on."""
+        done = apply(self.node, {**QUERY, **files}, "--prune", *flags)
+        found = [line.split("data/")[-1] for line in (done.stdout + done.stderr).splitlines() if "error: " in line]
         self.assertEqual(done.returncode, 1 if found else 0, done)
         return found
 
@@ -45,8 +45,10 @@ class Tables(unittest.TestCase):
                  "axt;Größe;1.234,5;3;WAHR;12;\r\nbogen;\"a;b\";2;;FALSCH;x;\r\n"
         rows = {"axt": {"id": "axt", "name": "Größe", "preis": 1234.5, "stats": {"atk": 3}, "neu": True, "code": "12"},
                 "bogen": {"id": "bogen", "name": "a;b", "preis": 2, "neu": False, "code": "x"}}
-        for encoding in ("cp1252", "utf-8-sig", "utf-16"):
-            self.deploy({"data/items.csv": german.encode(encoding), "data/items.xlsx": "", "data/~$items.csv": ""})
+        self.assertRegex(self.errors({"data/items.csv": german.encode("cp1252")})[0], "line 1 .*UTF-8.*--encoding")
+        for encoding in ("cp1252", "utf-8", "utf-8-sig", "utf-16"):
+            self.deploy({"data/items.csv": german.encode(encoding), "data/items.xlsx": "", "data/~$items.csv": ""},
+                        "--encoding", "WINDOWS-1252")
             self.assertEqual(self.query("items"), rows)
         self.assertEqual([self.query("items", "stats.atk", 3), self.query("items", "preis", 2.0)],
                          [[rows["axt"]], [rows["bogen"]]])
@@ -61,7 +63,7 @@ class Tables(unittest.TestCase):
 
     def test_rewritten_cells_are_noted_and_suffixes_prevent_that(self):
         notes = apply(self.node, {**QUERY, "data/t.csv": 'id,v,\na,"1,2",x\n'}, "--strict", "--prune").stderr
-        self.assertRegex(notes, r'column "v": 1,2 \(line 2\) becomes 1.2.*\n.*\nwarning: .*column 3 has no name')
+        self.assertRegex(notes, r'column "v": 1,2 \(line 2\) becomes 1.2.*\n.*\nerror: .*column 3 has no name')
         self.deploy({"data/t.csv": 'id:text,v:text,w:json\n007,"1,2",1.500\n7,,[1]\n'})
         self.assertEqual(self.query("t"), {"007": {"id": "007", "v": "1,2", "w": 1.5}, "7": {"id": "7", "w": [1]}})
 
@@ -73,23 +75,16 @@ class Tables(unittest.TestCase):
                                                 {"id": 2, "on": False, "factor": 2}, {"id": 3, "on": False}])
         self.assertEqual([row["factor"] for row in self.query("u", "*")], [1.125, 1.25])
 
-    def test_a_suffix_stays_in_a_name_that_needs_it(self):
-        table = {"data/t.csv": "id,on:boolean,end,end:date\na,TRUE,x,y\n"}
-        self.deploy({**table, "actions/a.lua": action('return ctx.data("t").a["on:boolean"]')})
-        self.assertEqual(self.query("t", "*"), [{"id": "a", "on:boolean": True, "end": "x", "end:date": "y"}])
+    def test_a_suffix_always_declares_a_type(self):
+        self.deploy({"data/t.csv": "id,on:boolean:boolean,n:int,m:int[]\na,TRUE,1,2\n"})
+        self.assertEqual(self.query("t", "*"), [{"id": "a", "on:boolean": True, "n": 1, "m": [2]}])
+        self.assertIn("overlap", self.errors({"data/t.csv": "id,end,end:date\na,x,\n"})[0])
 
-    def test_a_suffix_stays_in_a_name_of_the_revision_in_force(self):
-        self.deploy({"data/t.csv": "id,on:boolean:boolean,/a/end:date:text\na,TRUE,soon\n"})
-        self.assertEqual(self.warnings({"data/t.csv": "id,on:boolean,/a/end:date,n:integer\na,FALSE,later,1\n"}), [])
-        self.assertEqual(self.query("t", "*"), [{"id": "a", "on:boolean": False, "a": {"end:date": "later"}, "n": 1}])
-        self.deploy({"data/t.csv": "id,on:boolean\na,FALSE\n"})
-        self.assertEqual(self.query("t", "*"), [{"id": "a", "on": False}])
-
-    def test_doubtful_types_are_warnings(self):
+    def test_doubtful_types_are_errors(self):
         self.deploy({})
         doubtful = {"TRUE FALSE 0": '4: "0" turns', "TRUE FLASE": '3: "FLASE" turns', "WAHR x FALSCH": '3: "x" turns',
-                    "yes no": '3: "no" is text', "Y N ?": '3: "N" is text', "10 TBD TBD 0": '3: "TBD" turns',
-                    "10 later n/a later": '3: "later" turns', '"1001,1002" 7': '2: "1001,1002" is read as one number'}
+                    "yes no": '3: "no" may be false', "Y N ?": '3: "N" may be false', "10 TBD TBD 0": '3: "TBD" turns',
+                    "10 later n/a later": '3: "later" turns', '"1001,1002" 7': '2: "1001,1002" may be a list'}
         sound = ["sand sand grass", "F F M", "N S E W", "x y", "1984 Dune Emma", "007 12 x1", "TRUE FALSE", "1 0"]
 
         def files(header, columns):
@@ -97,28 +92,28 @@ class Tables(unittest.TestCase):
                                                                       enumerate(cells.split()))
                     for number, cells in enumerate(columns)}
 
-        found = [line.replace(' column "v":', "") for line in self.warnings(files("v", doubtful))]
+        found = [line.replace(' column "v":', "") for line in self.errors(files("v", doubtful))]
         self.assertEqual(len(found), len(doubtful), found)
         for number, start in enumerate(doubtful.values()):
             self.assertRegex(found[number], f"^t{number}.csv:{start}")
-        self.assertEqual(self.warnings(files("v:text", doubtful), "--dry-run") + self.warnings(files("v", sound)), [])
+        self.assertEqual(self.errors(files("v:text", doubtful), "--dry-run") + self.errors(files("v", sound)), [])
 
-    def test_a_changed_type_is_a_warning(self):
+    def test_a_changed_type_is_an_error(self):
         first = {"data/t.csv": "id,n,empty,gone\n1,5,,x\n", "data/u.json": [{"id": 1, "a": {"b": [1], "c": True}}]}
         second = {"data/t.csv": "id,n,empty,new\n1,5.5,x,1\nwinter,1,,\n",
                   "data/u.json": '[{"id": 1, "a": {"b": [1]}},\n{"id": 2, "a": {"b": ["1"], "c": 0}}]'}
         self.deploy(first)
-        self.assertEqual([line.split(" in the revision")[0] for line in self.warnings(second)],
+        self.assertEqual([line.split(" in the revision")[0] for line in self.errors(second)],
                          ['t.csv:2: column "id" has text, but numbers',
                           'u.json:2: column "a.b[]" has text, but numbers',
                           'u.json:2: column "a.c" has numbers, but booleans'])
         self.assertEqual(self.query("t", "*")[0]["id"], 1)
-        self.assertEqual(self.warnings(second, "--changed-types"), [])
+        self.assertEqual(self.errors(second, "--changed-types"), [])
         self.assertIn('warning: table t: column "id" has numbers, but text', schema(self.node, "rollback").stdout)
         self.assertEqual(self.query("t", "*")[0]["id"], 1)
-        self.assertEqual(self.warnings({"data/t.csv": "n\n5\n6\n"}), [])
+        self.assertEqual(self.errors({"data/t.csv": "n\n5\n6\n"}), [])
         self.deploy({"data/t.csv": "id\n10\n"})
-        self.assertRegex("".join(self.warnings({"data/t.csv": "key\n10\n"})), "^t.csv:1: the column id .* is missing")
+        self.assertRegex("".join(self.errors({"data/t.csv": "key\n10\n"})), "^t.csv:1: the column id .* is missing")
 
     def test_rows_without_ids_are_numbered(self):
         self.deploy({"data/levels.csv": "Levels;\n# By Ada; a draft\nlevel;xp\n" +
@@ -169,8 +164,8 @@ class Tables(unittest.TestCase):
                 ("items.csv", "id\n007\n7\n", "items.csv:3: .*name the column id:text"),
                 ("items.csv", "id,a,a.b\nx,1,2\n", 'items.csv: the columns "a" and "a.b" overlap'),
                 ("items.csv", "# To do, later\n", 'items.csv: no header row with the id column "id"'),
-                ("items.csv", "1,100\n2,300\n", 'items.csv: no header row with the id column "id"'),
-                ("items.csv", "id:json,price\n1,1\n", "items.csv: name column 1 id, "),
+                ("items.csv", "1,100\n2,300\n", "items.csv:1: .*the header may be missing"),
+                ("items.csv", "id:json,price\n1,1\n", "items.csv: the ids must be text or integers"),
                 ("items.csv", "id:integer\n1\nwinter\n", 'items.csv:3: the id "winter" is not an integer'),
                 ("items.csv", "id,on:boolean\na,TRUE\nb,FLASE\n", "items.csv:3: .*neither true nor false"),
                 ("items.csv", "id,on:boolean\na,'FALSE\n", "items.csv:2: .*apostrophe"),
@@ -189,7 +184,9 @@ class Tables(unittest.TestCase):
     def test_other_files_in_data_stay_ignored(self):
         self.deploy({})
         done = apply(self.node, {"hero.json": {}, "data/players.csv": "name,gold\nada,1\n"}, "--strict")
-        self.assertEqual((done.returncode, done.stderr), (0, "note: data/players.csv is ignored\n"))
+        self.assertEqual((done.returncode, done.stderr), (
+            0, 'note: data/players.csv is not stored, because no code calls ctx.data("players"); to decide, add the '
+               'line players or !players to data/.tables\n'))
 
     def test_selections_equal_a_filter(self):
         """The rows span several pages, and survive an export."""

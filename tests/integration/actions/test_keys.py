@@ -77,7 +77,7 @@ class Keys(Case):
                  **{f"actions/{name}_{keys}.lua": action(HEAD + rule[0])
                     for name, rule in RULES.items() for keys in DECLARATIONS},
                  **{f"actions/{name}_{keys}.json": {"keys": keys} for name in RULES for keys in DECLARATIONS if keys},
-                 "decks.json": {"fields": {"/deck": {"type": "list"}}},
+                 "decks.json": {"fields": {"/deck": {"type": "list"}}}, "data/.tables": "levels",
                  "data/levels.csv": "xp,drops:json\n" + "".join(
                      f'{n * 100},"{{""10"":1,""9"":2}}"\n' for n in range(12))}
         done = apply(cls.node, files, "--strict")

@@ -181,7 +181,10 @@ SPELLINGS = {
         for id, state in STATES.items()),
 }
 
-FLAGS = {"a word for nothing": ["--empty", "n/a"], "years of two digits": ["--dates", "day-first"]}
+FLAGS = {"a word for nothing": ["--empty", "n/a"], "years of two digits": ["--dates", "day-first"],
+         **{name: ["--encoding", encoding] for name, encoding in (
+             ("Excel, German: CSV", "WINDOWS-1252"), ("Excel, MS-DOS", "CP850"), ("Excel, Macintosh", "MACINTOSH"),
+             ("LibreOffice, UTF-16", "UTF-16LE"), ("ISO 8859-15", "ISO-8859-15"), ("Windows, typed", "CP1252"))}}
 
 # What is asked, and the flag that answers; with it, the states are as above.
 QUESTIONS = {
@@ -215,10 +218,19 @@ QUESTIONS = {
     "keyed by id": ('{"sword":{"damage":5},"axe":{"damage":7}}', ["keyed by id"], None, None),
     "wrapped": ('{"items":[{"id":"sword","damage":5}]}', ['wrapped in the array "items"'], None, None),
     "a page of HTML": ("<html><table><tr><td>id</table></html>", ["HTML"], None, None),
-    "west or middle of Europe": ("id,name\nada,Hélène\n".encode("cp1252"), ["Hélène", "Hélčne", "--encoding"],
+    "west or middle of Europe": ("id,name\nada,Hélène\n".encode("cp1252"), ["line 2", "CSV UTF-8", "--encoding"],
                                  ["--encoding", "WINDOWS-1252"], {"ada": {"name": "Hélène"}}),
     "Japanese": ("id,name\nada,エイダ・ラブレス\n".encode("shift-jis"), ["--encoding"], ["--encoding", "SHIFT_JIS"],
                  {"ada": {"name": "エイダ・ラブレス"}}),
+    "one bad byte, far down": ("id,name\nok,Ö\n" + "\n" * 70000 + "ada,\udcff\n", ["line 70003 is not"], None, None),
+    "a list or a fraction": ('id,rate,items\na,4.5,"1001,1002"\nb,2,7\n', ['"items": "1001,1002" (line 2)'],
+                             ["--text", "items"],
+                             {"a": {"rate": 4.5, "items": "1001,1002"}, "b": {"rate": 2, "items": "7"}}),
+    "a fraction or a list": ('id,rate\na,"1,5"\n', ["--decimal comma"], ["--decimal", "comma"], {"a": {"rate": 1.5}}),
+    "yes and no": ("id,banned\na,yes\nb,no\n", ['"no" (line 3)', "boolean"], ["--text", "banned"],
+                   {"a": {"banned": "yes"}, "b": {"banned": "no"}}),
+    "descriptions": ("id,name\nKey,Shown name\n1,Ada\n2,Bob\n", ["line 2 may describe"], ["--trust-ids"],
+                     {"Key": {"name": "Shown name"}, "1": {"name": "Ada"}, "2": {"name": "Bob"}}),
     "columns twice": ("id,gold,gold\nada,1,2\n", ["columns 2 (\"gold\") and 3 (\"gold\")"], None, None),
     "no such column": ("Player,gold\nada,1\n", ["\"id\"", "Player, gold", "--id"], ["--id", "Player"],
                        {"ada": {"gold": 1}}),
@@ -253,7 +265,6 @@ ROWS_REFUSED = {
     "id,steam,gold\nok,,1\nada,76561198012345600,2\n": (3, "seems to have lost digits"),
     "id,name,gold\nok,x,1\nid,gold,name\nada,2,Ada\n": (3, "another table"),
     "id,gold\nok,1\nada\0,2\n": (3, "zero byte"),
-    "id,name,gold\nok,Ö,1\nada,\udcff,2\n": (3, "invalid in the file's encoding"),
     "id,open\nok,true\nada,maybe\n": (3, "neither true nor false"),
     "id,items\nok,a\nada,\"a,b;c\"\n": (3, "several kinds of separator"),
     'id,items\nok,a\nada,"""Sword, long"", shield"\n': (3, "quoted element"),
@@ -405,6 +416,28 @@ class Import(unittest.TestCase):
             self.load("id,v\n" + "".join(f"r{at},{cell}\n" for at, cell in enumerate(cells)), type)
             self.assertEqual([state["v"] for state in self.states(type).values()], values)
 
+    def test_text_is_literal(self):
+        names = [" Space ", "\\N", "NULL", "(null)", "'007", "#REF!", " ", "=1+1", "MÃ¼ller"]
+        type = self.new_type()
+        self.load("id,name\n" + "".join(f"r{at},{name}\n" for at, name in enumerate(names)), type, "--text", "name")
+        self.assertEqual([state["name"] for state in self.states(type).values()], names)
+        dump = "id,name,gold\na,\\N,1\nb,Bob,\\N\n"
+        self.assertIn("(line 2) may be text or a database null", self.load(dump, type, "--text", "name", status=1)[1])
+        for flags, name in ((["--dialect", "quoted"], {"name": "\\N"}), (["--empty", "\\N"], {})):
+            type = self.new_type()
+            self.load(dump, type, "--text", "name", *flags)
+            self.assertEqual(self.states(type), {"a": {**name, "gold": 1}, "b": {"name": "Bob"}})
+
+    def test_an_export_has_one_reading(self):
+        states = {"int": {"a": "string", "b": "no", "c": 1001.1002}, "x": {"a": "text", "b": "yes", "c": 2}}
+        for states in (states, {"string": {"a": "text"}}):
+            type = self.new_type()
+            self.load(json.dumps([{"id": id, **state} for id, state in states.items()]), type)
+            for flags in ([], ["--excel", "comma"]):
+                copy = self.new_type()
+                self.load(self.run_program("export-state", "--type", type, "--format", "csv", *flags)[0], copy)
+                self.assertEqual(self.states(copy), states)
+
     def test_what_may_be_meant_otherwise_is_shown(self):
         out = self.load('id,rate,size\na,1.9,7\nb,1.10,"1,205,310"\n', self.new_type())[0]
         self.assertRegex(out, r"1\.10 becomes 1\.1\n.*1,205,310 becomes 1205310")
@@ -514,7 +547,7 @@ class Import(unittest.TestCase):
 
     def test_dry_run(self):
         type = self.new_type({**SCHEMA, "closed": True})
-        text = table(";", change=german, header=[*HEADER[:-1], "Notes"]) + "x y;;;;;;;\n"
+        text = table(";", change=german, header=[*HEADER[:-1], "Notes"]) + "x y;X;;;;;;\n"
         out, err = self.load(text, type, "--dry-run", status=1)
         for words in ("semicolon-separated", "3 rows can be written, 1 rejected; nothing was written",
                       "Notes                skipped: is no field of the type",

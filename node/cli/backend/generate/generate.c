@@ -52,13 +52,13 @@ static int read_model(const char *directory, struct gs_schema_folder *folder, st
     struct gs_problem problem = {0};
     const struct gs_schema_file *failed = NULL;
     if (gs_schema_folder_read(directory, folder, &problem) != 0) {
+        for (uint32_t i = 0; i < folder->errors.count; i++) {
+            (void)gs_cli_fail("schema", "error: %s", folder->errors.texts[i]);
+        }
         return gs_cli_fail("schema", "%s", problem.detail);
     }
     for (uint32_t i = 0; i < folder->warnings.count; i++) {
         (void)gs_cli_fail("schema", "warning: %s", folder->warnings.texts[i]);
-    }
-    if (folder->skips_data) {
-        (void)gs_cli_fail("schema", "note: %s", folder->notes.texts[folder->notes.count - 1]);
     }
     if (gs_gen_model_build(folder, ret_model, &failed, &problem) != 0) {
         return failed == NULL ? gs_cli_fail("schema", "out of memory") : report_invalid(directory, failed, &problem);
@@ -92,7 +92,7 @@ int gs_schema_generate(const char *directory, const struct gs_generate_options *
     if (language == LANGUAGES) {
         return gs_cli_usage("schema", "generate requires --language csharp, typescript or lua");
     }
-    struct gs_schema_folder folder = {0};
+    struct gs_schema_folder folder = {.encoding = options->encoding};
     struct gs_gen_model model = {0};
     struct gs_buffer text = {0};
     int status = check_options(options);

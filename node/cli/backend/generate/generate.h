@@ -6,7 +6,7 @@
 
 /* The flags of the command. The strings are borrowed, and are NULL if a flag is absent. */
 struct gs_generate_options {
-    const char *language, *out, *name_space;
+    const char *language, *out, *name_space, *encoding;
     bool only_checks;
 };
 

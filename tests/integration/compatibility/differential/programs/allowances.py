@@ -21,6 +21,8 @@ ALLOWANCES: tuple[Allowance, ...] = (
             "keys_converted_in_two_passes keys_to_strings_after_lookup plain_table_with_both_keys "
             "slots_filled_by_position sum_of_loot"),
     Allowance("are one key in every action", ("folders/example_rpg", "folders/init"), "/exported/actions/gs.all.json"),
+    Allowance("is a table only if the code calls", ("folders/tables_through_an_alias",), "/.*"),
+    Allowance("is a table only if the code calls", ("folders/tables_through_a_library",), "/exported.*"),
     Allowance("Its tokens have the audience `globalstate` by default",
               ('commands/token --subject ada --scopes "state:read player" --secret-file DIR/secret --issuer me '
                '--jti one',), "/output/aud"),
