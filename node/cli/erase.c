@@ -103,7 +103,6 @@ static int erase_aggregate(const char *name, const char *reason, struct gs_shard
 
 int gs_cli_erase(int argc, char **argv) {
     const char *urls[GS_REGIONS_MAX];
-    const char *store = NULL;
     const char *actor = NULL;
     const char *player = NULL;
     bool is_preview = false;
@@ -116,17 +115,15 @@ int gs_cli_erase(int argc, char **argv) {
     struct gs_option options[] = {
         {"player", "erase the aggregates and the subject of the player with this sub or player id", .value = &player},
         {"dry-run", "with --player: only list the player's aggregates and erasures", .flag = &is_preview},
-        {"actor", "erase the data and metadata of this subject's events; for a player, hide the actor",
-         .value = &actor},
+        {"actor", "erase this subject's name and address, and the data of its events, in all regions", .value = &actor},
         gs_option_urls(urls, GS_REGIONS_MAX, &url_count,
                        "URL of a running node (default for TYPE/ID: " GS_DEFAULT_URL
-                       "); for an actor that is not hidden, repeat for every region"),
+                       "); with --actor, repeat it to wait for several regions"),
         gs_option_token_file(&shards, GS_TOKEN_HELP_ADMIN),
-        {"store", "with --actor: store of a stopped node, in DATABASE_URL format", .value = &store},
         gs_option_json(&json),
         {"reason", "with TYPE/ID or --player: the reason, which is retained permanently", .value = &reason},
         gs_option_shard(&shards, "with --url: cover only this shard (default: all shards, through the router)"),
-        {"hide-actor", "with --actor and --url: also hide an actor that is not a player", .flag = &hides_actor},
+        {"hide-actor", "with --actor: hide the actor, which an erasure always does", .flag = &hides_actor},
         {0},
     };
     gs_options_parse(
@@ -134,32 +131,25 @@ int gs_cli_erase(int argc, char **argv) {
         "TYPE/ID [--reason TEXT] [--url URL] [--token-file FILE] [--shard I] [--json]\n"
         "   or: globalstate erase --player PLAYER (--reason TEXT | --dry-run) [--url URL] [--token-file FILE] "
         "[--json]\n"
-        "   or: globalstate erase --actor SUBJECT (--url URL… [--token-file FILE] [--shard I] [--hide-actor] | "
-        "--store URL) [--json]",
+        "   or: globalstate erase --actor SUBJECT --url URL… [--token-file FILE] [--shard I] [--json]",
         argc, argv, options, &name, 1);
     if (player != NULL || is_preview) {
         shards.url = urls[0];
-        return player == NULL || name != NULL || actor != NULL || store != NULL || url_count > 1 ||
+        return player == NULL || name != NULL || actor != NULL || hides_actor || url_count > 1 ||
                        shards.option != NULL || (reason == NULL && !is_preview)
                    ? gs_cli_usage("erase", "--player takes --reason or --dry-run, one --url, and no other target")
                    : gs_cli_erase_player(&shards, player, is_preview ? NULL : reason, json);
     }
-    if (name != NULL && (actor != NULL || store != NULL || url_count > 1)) {
+    if (name != NULL && (actor != NULL || hides_actor || url_count > 1)) {
         return gs_cli_usage("erase",
-                            "TYPE/ID takes one --url, and neither --actor nor --store: the erasure replicates");
-    }
-    if (shards.option != NULL && store != NULL) {
-        return gs_cli_usage("erase", "--shard applies only to --url");
+                            "TYPE/ID takes one --url, and neither --actor nor --hide-actor: the erasure replicates");
     }
     shards.url = urls[0];
-    if (hides_actor && (name != NULL || store != NULL)) {
-        return gs_cli_usage("erase", "--hide-actor applies only to --actor with --url");
-    }
     if (name != NULL) {
         return erase_aggregate(name, reason != NULL ? reason : "erased from the command line", &shards, json);
     }
-    if (actor == NULL || reason != NULL || (store == NULL) == (url_count == 0)) {
-        return gs_cli_usage("erase", "give TYPE/ID, or --actor and exactly one of --url and --store");
+    if (actor == NULL || reason != NULL || url_count == 0) {
+        return gs_cli_usage("erase", "give TYPE/ID, or --actor and --url");
     }
-    return gs_cli_erase_subject(actor, hides_actor, store, &shards, urls, url_count, json);
+    return gs_cli_erase_subject(actor, &shards, urls, url_count, json);
 }

@@ -9,7 +9,7 @@
 int gs_cli_erase_post(struct gs_cli_client *client, const char *path, const struct gs_buffer *body);
 
 /* Erases the subject through each of the `count` URLs, and prints the results. Returns the exit status. */
-int gs_cli_erase_subject(const char *name, bool hides_actor, const char *store, struct gs_shards *shards,
-                         const char *const *urls, uint32_t count, bool json);
+int gs_cli_erase_subject(const char *name, struct gs_shards *shards, const char *const *urls, uint32_t count,
+                         bool json);
 
 #endif

@@ -587,6 +587,7 @@ static int start_http(struct service *service, struct gs_problem *problem) {
     if (error == 0) {
         gs_log_audit_source_init(&service->audit_source, gs_gateway_history(api.gateway), &service->keys.public_key);
         gs_audit_set_source(service->audit, &service->audit_source.base);
+        gs_node_set_audit(service->node, service->audit);
         start_finding(service);
         api.finding = service->finding;
         error = gs_service_new(&api, &service->api, problem);

@@ -79,8 +79,6 @@ int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_
         return gs_revisions_command(core, command, update);
     case GS_COMMAND_CONFLICTS:
         return gs_ledger_command(core, command, update);
-    case GS_COMMAND_REWRITE:
-        break;
     }
     command->error = GS_EUNSUPPORTED;
     return gs_update_answer(update, command);

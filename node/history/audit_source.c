@@ -140,5 +140,8 @@ static void hold(struct gs_audit_source *base, gs_hlc clock) {
 void gs_log_audit_source_init(struct gs_log_audit_source *source, struct gs_history_pool *pool,
                               const gs_public_key *key) {
     *source = (struct gs_log_audit_source){
-        .base = {.is_open = is_open, .derive = derive, .hold = hold}, .pool = pool, .key = key, .reached = UINT64_MAX};
+        .base = {.is_open = is_open, .derive = derive, .hold = hold, .erased = gs_history_pool_erased(pool)},
+        .pool = pool,
+        .key = key,
+        .reached = UINT64_MAX};
 }

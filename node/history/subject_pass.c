@@ -1,21 +1,23 @@
 #include "node/history/subject_pass.h"
 
 #include "node/history/erase.h"
+#include "node/store/audit/erasure.h"
 #include "node/store/engine.h"
+#include "node/store/event_actors.h"
 #include "node/store/finder/finder.h"
 #include "node/store/finder/subject_key.h"
 #include "node/store/log/rewrite.h"
 #include "node/store/log_subjects.h"
 #include "node/store/note_place.h"
 #include "node/store/notes.h"
-#include "node/store/subject_removal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum {
-    STEP_RECORDS = 32, /* commits wait for a step */
+    STEP_RECORDS = 32,          /* commits wait for a step */
+    STEP_ROW_BYTES = 16 * 1024, /* of a list of event rows */
     STEP_LOOKUPS = 64,
     STORE_LOOKUP_COST = 8,     /* in lookups of the search index */
     STORE_SUBJECTS_MAX = 1024, /* for more, a scan costs less than their lookups in the store */
@@ -57,6 +59,7 @@ void gs_subject_pass_reset(struct gs_subject_pass *pass) {
     free(pass->subjects);
     *pass = (struct gs_subject_pass){.erased = pass->erased,
                                      .finder = pass->finder,
+                                     .audit = pass->audit,
                                      .notes_directory = pass->notes_directory,
                                      .database_url = pass->database_url};
 }
@@ -96,6 +99,11 @@ static int has_record(struct gs_store *store, uint64_t position, struct gs_slice
 
 /* --- The note: a record's position and hash, and then each erasure's mark and the position that it has reached --- */
 
+/* The marks of releases before 0.9, which left names and addresses, and those of another engine match no erasure. */
+static uint64_t mark_offset(const struct gs_store *store) {
+    return (uint8_t)store->methods->name[0];
+}
+
 static int write_note(const struct gs_subject_pass *pass, struct gs_store *store, uint64_t reached) {
     struct gs_buffer note = {0};
     const uint64_t last = store->stored;
@@ -105,7 +113,7 @@ static int write_note(const struct gs_subject_pass *pass, struct gs_store *store
     gs_write_bin(&note, hash.bytes, sizeof hash.bytes);
     /* The work for an erasure that does not fit is repeated. */
     for (uint32_t i = 0; i < pass->count && note.length <= GS_NOTES_BYTES_MAX - NOTE_ENTRY_BYTES_MAX; i++) {
-        gs_write_uint(&note, pass->subjects[i].mark);
+        gs_write_uint(&note, pass->subjects[i].mark + mark_offset(store));
         gs_write_uint(&note, pass->subjects[i].removed > reached ? pass->subjects[i].removed : reached);
     }
     error = error != 0 ? error : note.failed;
@@ -131,7 +139,7 @@ static int apply_note(struct gs_subject_pass *pass, struct gs_store *store, stru
     const int error = reader.error == 0 && last <= INT64_MAX ? has_record(store, last, hash, &is_valid) : 0;
     qsort(pass->subjects, pass->count, sizeof *pass->subjects, compare_marks);
     while (is_valid && reader.error == 0 && reader.at != reader.end) {
-        const struct gs_pass_subject wanted = {.mark = gs_read_uint(&reader)};
+        const struct gs_pass_subject wanted = {.mark = gs_read_uint(&reader) - mark_offset(store)};
         struct gs_pass_subject *subject = bsearch(&wanted, pass->subjects, pass->count, sizeof wanted, compare_marks);
         const uint64_t removed = gs_read_uint(&reader);
         if (subject != NULL && reader.error == 0) {
@@ -141,27 +149,11 @@ static int apply_note(struct gs_subject_pass *pass, struct gs_store *store, stru
     return error;
 }
 
-/* The note of release 0.5 is the sum of the cutoffs that its last pass has completed. */
-static int convert_note(struct gs_subject_pass *pass, struct gs_store *store, struct gs_slice note) {
-    uint64_t sum = 0;
-    for (uint32_t i = 0; i < pass->count; i++) {
-        sum += pass->subjects[i].cutoff;
-    }
-    if (memcmp(note.bytes, &sum, sizeof sum) != 0) {
-        return 0;
-    }
-    for (uint32_t i = 0; i < pass->count; i++) {
-        pass->subjects[i].removed = COMPLETE;
-    }
-    return write_note(pass, store, COMPLETE);
-}
-
 static int read_note(struct gs_subject_pass *pass, struct gs_store *store) {
     struct gs_buffer note = {0};
     int error = 0;
     if (gs_notes_read(pass->notes_directory, GS_NOTE_SUBJECTS, &note) == 0) { /* without it, the work is repeated */
-        const struct gs_slice bytes = gs_slice_make(note.bytes, note.length);
-        error = note.length == sizeof(uint64_t) ? convert_note(pass, store, bytes) : apply_note(pass, store, bytes);
+        error = apply_note(pass, store, gs_slice_make(note.bytes, note.length));
     }
     gs_buffer_close(&note);
     return error;
@@ -210,24 +202,41 @@ static int check_index(struct gs_subject_pass *pass, struct gs_store *store) {
     return error;
 }
 
-static void report(const struct gs_subject_pass *pass, uint32_t first) {
-    for (const struct gs_pass_subject *each = pass->subjects + first; each < pass->subjects + pass->count; each++) {
-        gs_erased_report_removal(pass->erased, each->id, (struct gs_subject_removal){.cutoff = each->cutoff});
-    }
-}
-
-static int begin(struct gs_subject_pass *pass, struct gs_store *store) {
-    int error = store->stored == 0 ? GS_EBUSY : read_note(pass, store);
+/* Reports the subjects that are complete, and leaves only the others pending. */
+static void settle(struct gs_subject_pass *pass, uint32_t count) {
     pass->pending = 0;
-    for (uint32_t i = 0; i < pass->count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         const struct gs_pass_subject subject = pass->subjects[i];
         if (subject.removed != COMPLETE) {
             pass->subjects[i] = pass->subjects[pass->pending];
             pass->subjects[pass->pending++] = subject;
+        } else {
+            gs_erased_report_removal(
+                pass->erased, subject.id,
+                (struct gs_subject_removal){.completed = subject.cutoff, .position = pass->end, .end = pass->end});
         }
     }
-    report(pass, pass->pending);
+}
+
+/* It precedes the choice of the pass's end, so that the rows of later records never have these actors. */
+static int announce(struct gs_subject_pass *pass, struct gs_store *store) {
+    struct gs_subject_cutoff *subjects = calloc(pass->pending, sizeof *subjects);
+    for (uint32_t i = 0; i < pass->pending; i++) {
+        subjects[i] = (struct gs_subject_cutoff){pass->subjects[i].id, pass->subjects[i].cutoff};
+    }
+    const int error = gs_store_hide_actors(store, subjects, pass->pending);
+    if (error == 0 && pass->audit != NULL) {
+        gs_audit_erase(pass->audit, subjects, pass->pending);
+    }
+    free(subjects);
+    return error;
+}
+
+static int begin(struct gs_subject_pass *pass, struct gs_store *store) {
+    int error = store->stored == 0 ? GS_EBUSY : read_note(pass, store);
+    settle(pass, pass->count);
     error = error == 0 && pass->pending > 0 ? check_index(pass, store) : error;
+    error = error == 0 && pass->pending > 0 ? announce(pass, store) : error;
     pass->stored = pass->pending <= STORE_SUBJECTS_MAX ? store->stored : 0;
     pass->end = error == 0 ? store->stored : 0;
     return error;
@@ -239,6 +248,16 @@ struct step {
     uint64_t full_at;  /* 0, or the position of the last rewrite that fits */
     uint32_t records, lookups, rewrite_count;
     struct gs_buffer record, rewrites;
+    struct gs_store *store;
+    uint64_t reading;       /* the position of the record that is being read */
+    struct gs_buffer rows;  /* whose actor is erased (node/store/event_actors.h) */
+    struct gs_buffer found; /* an array of struct found */
+};
+
+/* The events of one subject in one record. */
+struct found {
+    struct gs_actor_id id;
+    struct gs_subject_removal counts;
 };
 
 /* Finds the next record that may have an event of a pending subject. Returns 0, STEP_IS_FULL or GS_EBUSY. */
@@ -271,6 +290,34 @@ static int find_next(struct step *step, struct gs_store *store, uint64_t *ret_ne
     return 0;
 }
 
+static void count_event(struct step *step, struct gs_actor_id id, const struct gs_event *event) {
+    struct found *all = (void *)step->found.bytes;
+    size_t i = step->found.length / sizeof *all;
+    while (i > 0 && all[i - 1].counts.position == step->reading && memcmp(&all[i - 1].id, &id, sizeof id) != 0) {
+        i--;
+    }
+    if (i == 0 || all[i - 1].counts.position != step->reading) {
+        gs_buffer_append(&step->found, &(struct found){id, {.position = step->reading, .end = step->pass->end}},
+                         sizeof *all);
+        all = (void *)step->found.bytes;
+        i = step->found.length / sizeof *all;
+    }
+    all[i - 1].counts.events++;
+    all[i - 1].counts.erased += event->detached.length > 0;
+    all[i - 1].counts.records |= event->detached.length > 0;
+}
+
+static void on_event(void *context, uint32_t index, const struct gs_event *event) {
+    struct step *step = context;
+    struct gs_actor_id id;
+    if (gs_erased_hides_actor(step->pass->erased, event->actor, event->clock)) {
+        gs_store_list_event_rows(step->store, step->reading, index, event, &step->rows);
+        count_event(step, gs_actor_id(event->actor), event);
+    } else if (gs_actor_find_player(event->detached, &id)) {
+        count_event(step, id, event);
+    }
+}
+
 static int on_row(void *context, const struct gs_stored_row *row) {
     struct step *step = context;
     struct gs_subject_pass *pass = step->pass;
@@ -280,11 +327,14 @@ static int on_row(void *context, const struct gs_stored_row *row) {
         pass->first_damaged = pass->first_damaged > 0 ? pass->first_damaged : row->position;
         return 0;
     }
+    const struct gs_erase_visitor visitor = {on_event, step};
+    step->reading = row->position;
     const int error =
-        row->intact ? gs_erase_subjects_from_record(row->record, pass->erased, &step->record) : GS_ECORRUPT;
+        row->intact ? gs_erase_subjects_from_record(row->record, pass->erased, &visitor, &step->record) : GS_ECORRUPT;
+    step->full_at = step->rows.length >= STEP_ROW_BYTES ? row->position : 0;
     if (error == 0 && step->record.length > 0) {
         gs_store_rewrite_add(&step->rewrites, row->position, gs_slice_make(step->record.bytes, step->record.length));
-        step->full_at = ++step->rewrite_count == GS_REWRITES_AT_ONCE ? row->position : 0;
+        step->full_at = ++step->rewrite_count == GS_REWRITES_AT_ONCE ? row->position : step->full_at;
     }
     return error != 0 ? error : step->full_at > 0 ? STEP_IS_FULL : step->rewrites.failed;
 }
@@ -318,23 +368,40 @@ static void go_back(struct gs_subject_pass *pass, uint64_t position) {
     }
 }
 
+/* The events do not count if an earlier pass has found them, or if the pass for a newer erasure is going to. */
+static void report_found(const struct gs_subject_pass *pass, const struct found *found) {
+    for (const struct gs_pass_subject *each = pass->subjects; each < pass->subjects + pass->pending; each++) {
+        if (memcmp(&each->id, &found->id, sizeof each->id) == 0 && found->counts.position > each->removed &&
+            each->cutoff == gs_erased_cutoff(pass->erased, each->id)) {
+            gs_erased_report_removal(pass->erased, each->id, found->counts);
+        }
+    }
+}
+
 static int advance(struct gs_subject_pass *pass, struct gs_store *store, bool *ret_is_busy) {
-    struct step step = {.pass = pass, .position = pass->position};
+    struct step step = {.pass = pass, .position = pass->position, .store = store};
     int error = read_records(&step, store, ret_is_busy);
     const struct gs_slice rewrites = gs_slice_make(step.rewrites.bytes, step.rewrites.length);
+    error = error != 0 ? error : gs_store_blank_actors(store, &step.rows);
     error = error == 0 && rewrites.length > 0 ? gs_store_rewrite_all(store, rewrites) : error;
     if (error == 0) {
         pass->position = step.position;
+        const struct found *found = (const void *)step.found.bytes;
+        for (size_t i = 0; i < step.found.length / sizeof *found; i++) {
+            report_found(pass, &found[i]);
+        }
     } else {
         go_back(pass, pass->position);
     }
+    gs_buffer_close(&step.rows);
+    gs_buffer_close(&step.found);
     gs_buffer_close(&step.record);
     gs_buffer_close(&step.rewrites);
     return error;
 }
 
 static int strip_record(void *erased, struct gs_slice record, struct gs_buffer *out) {
-    return gs_erase_subjects_from_record(record, erased, out);
+    return gs_erase_subjects_from_record(record, erased, NULL, out);
 }
 
 /* Does one step. A copy that cannot be changed must not delay later erasures, so the pass then awaits a repair. */
@@ -354,12 +421,42 @@ static int strip_asides(struct gs_subject_pass *pass, struct gs_store *store, bo
     return *ret_is_done ? 0 : error;
 }
 
+/* Completes the subjects that the audit log has finished. An erasure's completion is reported only once it is saved. */
+static int follow_audit(struct gs_subject_pass *pass, struct gs_store *store) {
+    bool saves = !pass->awaits_audit;
+    for (struct gs_pass_subject *each = pass->subjects; each < pass->subjects + pass->pending; each++) {
+        struct gs_subject_removal removal;
+        (void)gs_erased_subject_status(pass->erased, each->id, &removal);
+        const bool is_done = pass->audit == NULL || removal.audited >= each->cutoff;
+        each->removed = is_done ? COMPLETE : pass->end;
+        saves = saves || is_done;
+    }
+    pass->awaits_audit = true;
+    int error = saves && store->methods->inspect != NULL ? write_note(pass, store, 0) : 0;
+    if (error != 0) {
+        return error;
+    }
+    settle(pass, pass->pending);
+    pass->is_active = pass->pending > 0;
+    error = pass->is_active ? gs_audit_erasure_error(pass->audit) : 0;
+    if (error != 0) {
+        (void)snprintf(store->trouble, sizeof store->trouble, "the audit log cannot be changed");
+    }
+    return error == 0 && pass->is_active ? GS_EBUSY : error;
+}
+
 int gs_subject_pass_step(struct gs_subject_pass *pass, struct gs_store *store, bool saves) {
     bool is_busy = false;
-    int error = pass->end == 0 && store->methods->inspect != NULL ? begin(pass, store) : 0;
+    if (store->methods->inspect == NULL && !pass->awaits_audit) { /* only the audit log is on disk */
+        settle(pass, pass->count);
+        pass->awaits_audit = announce(pass, store) == 0;
+    }
+    if (pass->awaits_audit) {
+        return follow_audit(pass, store);
+    }
+    int error = pass->end == 0 ? begin(pass, store) : 0;
     if (error != 0 || pass->pending == 0) {
         pass->is_active = error != 0;
-        report(pass, error == 0 ? 0 : pass->count);
         return error;
     }
     error = advance(pass, store, &is_busy);
@@ -368,17 +465,16 @@ int gs_subject_pass_step(struct gs_subject_pass *pass, struct gs_store *store, b
     error = error == 0 && is_last ? gs_erase_from_notes(store, strip_record, pass->erased, NULL) : error;
     error = error == 0 && is_last ? store->methods->scrub(store) : error;
     error = error == 0 && is_last && !has_skipped ? strip_asides(pass, store, &is_last) : error;
-    if (error == 0 && (saves || is_last)) {
-        const uint64_t reached = is_last ? COMPLETE : pass->position;
-        error =
-            write_note(pass, store, has_skipped && pass->first_damaged <= reached ? pass->first_damaged - 1 : reached);
+    if (error == 0 && is_last && !has_skipped) {
+        return follow_audit(pass, store);
     }
-    if (error == 0 && is_last && has_skipped) {
+    if (error == 0 && (saves || is_last)) {
+        const bool is_past_damage = has_skipped && pass->first_damaged <= pass->position;
+        error = write_note(pass, store, is_past_damage ? pass->first_damaged - 1 : pass->position);
+    }
+    if (error == 0 && is_last) {
         go_back(pass, pass->first_damaged - 1);
         pass->awaits_repair = true;
-    } else if (error == 0 && is_last) {
-        pass->is_active = false;
-        report(pass, 0);
     }
     return error == 0 && is_busy ? GS_EBUSY : error;
 }

@@ -122,9 +122,6 @@ void gs_command_free(struct gs_command *command) {
     case GS_COMMAND_LIST:
         release_views(command->result.list.views, command->result.list.view_count);
         break;
-    case GS_COMMAND_REWRITE:
-        gs_buffer_close(&command->request.rewrite.records);
-        break;
     default: /* everything is in the arena */
         break;
     }

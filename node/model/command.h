@@ -23,7 +23,6 @@
 #include "node/model/commands/quarantine.h"
 #include "node/model/commands/read.h"
 #include "node/model/commands/retire.h"
-#include "node/model/commands/rewrite.h"
 #include "node/model/commands/stability.h"
 #include "node/model/commands/status.h"
 #include "node/model/commands/suspend.h"
@@ -47,7 +46,6 @@ enum gs_command_kind {
     GS_COMMAND_CONFIRM_DISK,
     GS_COMMAND_DRAIN,
     GS_COMMAND_SUSPEND,
-    GS_COMMAND_REWRITE,
     GS_COMMAND_FORKS,
     GS_COMMAND_CONTRADICTIONS,
     GS_COMMAND_INDEXES,
@@ -100,7 +98,6 @@ struct gs_command {
         struct gs_quarantine_request quarantine;
         struct gs_read_request read;
         struct gs_retire_request retire;
-        struct gs_rewrite_request rewrite;
         struct gs_stability_request stability;
         struct gs_suspend_request suspend;
         struct gs_sync_request sync;

@@ -55,7 +55,6 @@ runtime_lib = static_library(
     'jobs/sql_states.c',
     'jobs/removal_round.c',
     'jobs/remover.c',
-    'jobs/rewriter.c',
     'jobs/saved_keys.c',
     'jobs/subject_remover.c',
     'jobs/verdicts.c',

@@ -156,6 +156,7 @@ int gs_erased_add_subject(struct gs_erased *erased, struct gs_slice id, gs_hlc c
     }
     if (subject != NULL && cutoff > subject->cutoff) {
         subject->cutoff = cutoff;
+        subject->removal = (struct gs_subject_removal){0};
         atomic_store(&set->latest_cutoff, gs_hlc_observe(atomic_load(&set->latest_cutoff), cutoff));
         atomic_fetch_add(&set->generation, 1);
     }
@@ -180,12 +181,23 @@ void gs_erased_settle_subjects(struct gs_erased *erased) {
     pthread_mutex_unlock(&set->lock);
 }
 
-void gs_erased_report_removal(struct gs_erased *erased, struct gs_actor_id id, struct gs_subject_removal removal) {
+static uint64_t greater(uint64_t a, uint64_t b) {
+    return a > b ? a : b;
+}
+
+void gs_erased_report_removal(struct gs_erased *erased, struct gs_actor_id id, struct gs_subject_removal step) {
     struct set *set = (struct set *)erased;
     pthread_mutex_lock(&set->lock);
     struct subject *subject = (struct subject *)gs_table_find(&set->subjects, gs_actor_id_text(&id));
-    if (subject != NULL && subject->removal.cutoff != removal.cutoff) {
-        subject->removal = removal;
+    if (subject != NULL) {
+        const struct gs_subject_removal old = subject->removal;
+        subject->removal = (struct gs_subject_removal){.audited = greater(old.audited, step.audited),
+                                                       .completed = greater(old.completed, step.completed),
+                                                       .position = greater(old.position, step.position),
+                                                       .end = greater(old.end, step.end),
+                                                       .events = old.events + step.events,
+                                                       .erased = old.erased + step.erased,
+                                                       .records = old.records + step.records};
     }
     pthread_mutex_unlock(&set->lock);
 }
@@ -194,13 +206,13 @@ enum gs_subject_erasure gs_erased_subject_status(struct gs_erased *erased, struc
                                                  struct gs_subject_removal *ret_removal) {
     struct set *set = (struct set *)erased;
     pthread_mutex_lock(&set->lock);
-    const struct subject *subject = (const struct subject *)gs_table_find(&set->subjects, gs_actor_id_text(&id));
-    const enum gs_subject_erasure status = subject == NULL || subject->cutoff == 0     ? GS_SUBJECT_NOT_ERASED
-                                           : subject->removal.cutoff < subject->cutoff ? GS_SUBJECT_ERASURE_RUNNING
-                                                                                       : GS_SUBJECT_ERASURE_COMPLETED;
-    if (status == GS_SUBJECT_ERASURE_COMPLETED && ret_removal != NULL) {
-        *ret_removal = subject->removal;
-    }
+    const struct subject *found = (const struct subject *)gs_table_find(&set->subjects, gs_actor_id_text(&id));
+    const struct subject subject = found != NULL ? *found : (struct subject){0};
     pthread_mutex_unlock(&set->lock);
-    return status;
+    if (ret_removal != NULL) {
+        *ret_removal = subject.removal;
+    }
+    return subject.cutoff == 0                          ? GS_SUBJECT_NOT_ERASED
+           : subject.removal.completed < subject.cutoff ? GS_SUBJECT_ERASURE_RUNNING
+                                                        : GS_SUBJECT_ERASURE_COMPLETED;
 }

@@ -136,6 +136,7 @@ process_tests = [
   ['threat_model', files('access/test_threat_model.py'), [], 240],
   ['token_keys', files('access/test_token_keys.py'), [], 120],
   ['erasure_postgres', files('history/test_erasure_postgres.py'), [], 400],
+  ['erased-names', files('history/test_erased_names.py'), [], 400],
   ['erased-subject', files('history/test_erased_subject.py'), [], 400],
   ['erased-player', files('history/test_erased_player.py'), [], 400],
   ['player-guards', files('access/test_player_guards.py'), [], 120],

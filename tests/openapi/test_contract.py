@@ -106,7 +106,7 @@ class Everything(unittest.TestCase):
         kind = "sword" if operation.path.endswith(("/home", "/{key}")) else kind
         values = {"region": "ap-south", "type": kind, "id": "ada", "heldId": self.held, "syncId": self.sync,
                   "checkId": self.check, "forkOrigin": self.located, "file": "style.css", "part": "0" * 32,
-                  "subject": "player:x" if operation.path.endswith("/erase") else "x", **values}
+                  **values}
         query = "?through=1" if operation.id == "dismissLostWrites" else ""
         return re.sub(r"\{(\w+)\}", lambda m: values.get(m[1], "x"), operation.path) + query
 
@@ -590,7 +590,7 @@ class Everything(unittest.TestCase):
             self.assertEqual(self.call(method, "/players/nobody/" + call, body, real=True).status, 404)
 
     def test_5_hiding_an_actor(self):
-        self.assertIs(self.call("POST", "/subjects/player:ada/erase", {"hideActor": False}).json["actorHidden"], False)
+        self.assertEqual(self.call("POST", "/subjects/player:ada/erase", {"hideActor": False}).status, 400)
         self.assertIs(self.call("POST", "/subjects/player:ada/erase", {}).json["actorHidden"], True)
         self.assertEqual(self.call("GET", "/subjects/player:ada/erase").status, 200)
         self.assertEqual(self.call("GET", "/subjects/player:stays/erase").status, 404)

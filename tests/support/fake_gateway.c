@@ -17,7 +17,6 @@
 #include "node/runtime/gateway/public_types.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/script/script.h"
-#include "node/store/log/rewrite.h"
 #include "node/store/subject_removal.h"
 
 #include <pthread.h>
@@ -84,7 +83,7 @@ static int erase_subject(void *erased, struct gs_slice id, gs_hlc cutoff) {
     struct gs_actor_id actor;
     memcpy(actor.text, id.bytes, sizeof actor.text);
     const int error = gs_erased_add_subject(erased, id, cutoff);
-    gs_erased_report_removal(erased, actor, (struct gs_subject_removal){.cutoff = cutoff});
+    gs_erased_report_removal(erased, actor, (struct gs_subject_removal){.completed = cutoff});
     return error;
 }
 
@@ -323,11 +322,6 @@ void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
     }
     if (error != 0) {
         command->error = error;
-    } else if (command->kind == GS_COMMAND_REWRITE) {
-        const struct gs_slice rewrites =
-            gs_slice_make(command->request.rewrite.records.bytes, command->request.rewrite.records.length);
-        command->error = command->request.rewrite.subject.length > 0 ? gateway->store->methods->scrub(gateway->store)
-                                                                     : gs_store_rewrite_all(gateway->store, rewrites);
     } else if (run(gateway, (struct gs_core_event){.type = GS_CORE_COMMAND, .command = command}) != 0) {
         abort();
     }

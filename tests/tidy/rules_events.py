@@ -12,7 +12,7 @@ RULES = {
         "node/history/past.h", "node/history/past_record.c", "node/history/locate.c", "node/history/verify.c",
         "node/history/erase.c", "node/history/erasure_progress.c", "node/history/removal.c", "node/backup/", "node/split/",
         "node/insight/feed.c", "node/runtime/jobs/insight_keeper.c", "node/runtime/recovery/census.c",
-        "node/service/history/subject_erase.c", "node/service/live/cached_reader.c", "node/runtime/repair/graft.c",
+        "node/service/live/cached_reader.c", "node/runtime/repair/graft.c",
         "node/history/log_sample.c", "node/runtime/recovery/store_look.c",
     ),
     r"gs_is_foreign|gs_event_is_owned|gs_event_has_foreign|gs_change_belongs_elsewhere": (
@@ -22,7 +22,7 @@ RULES = {
         "node/service/history/rollback.c", "node/service/history/rollback_set.c",
     ),
     r"gs_erased_(?:has|hides_actor|hides_data|show_actor)": (
-        "node/history/past_record.c", "node/history/erase.c",
+        "node/history/past_record.c", "node/history/erase.c", "node/history/subject_pass.c",
         # These hide states, audit entries or totals.
         "node/history/rebuild.c", "node/history/seasons.c", "node/service/access/audit_erased.c",
         "node/service/admin/analytics.c", "node/service/history/erasure.c", "node/service/history/rollback_set.c",

@@ -4,6 +4,7 @@
 #include "node/history/erase.h"
 #include "node/history/subject_pass.h"
 #include "node/store/finder/finder.h"
+#include "node/store/finder/subject_key.h"
 #include "node/store/log/rewrite.h"
 #include "node/store/note_place.h"
 #include "node/store/notes.h"
@@ -212,15 +213,30 @@ struct scan {
     uint32_t candidates;
 };
 
+static bool has_event_of(struct gs_slice bytes, struct gs_slice subject) {
+    struct gs_arena arena = {0};
+    struct gs_record record;
+    struct gs_batch_head head;
+    struct gs_event *events = NULL;
+    bool is_found = false;
+    TEST_REQUIRE(gs_record_parse(bytes, &record) == 0 &&
+                 gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0 &&
+                 gs_batch_decode(&head, &arena, &events) == 0 && gs_record_attach(&record, events, head.count) == 0);
+    for (uint32_t i = 0; i < head.count; i++) {
+        is_found = is_found || gs_actor_owns_event(events[i].actor, events[i].detached, subject);
+    }
+    gs_arena_close(&arena);
+    return is_found;
+}
+
 static int compare_with_index(void *context, uint64_t position, struct gs_slice record) {
     struct scan *scan = context;
-    struct gs_erasable found;
+    const bool is_found = has_event_of(record, scan->subject);
     const struct gs_actor_id id = gs_actor_id_from_name(scan->subject);
     uint64_t next = 0;
-    assert_int_equal(gs_erase_from_record(record, scan->subject, NULL, &found), 0);
     assert_int_equal(gs_finder_next_of_subject(scan->fixture->finder, &id, position, true, &next), 0);
-    assert_true(found.events == 0 || next == position);
-    scan->records += found.events > 0 ? 1 : 0;
+    assert_true(!is_found || next == position);
+    scan->records += is_found ? 1 : 0;
     scan->candidates += next == position ? 1 : 0;
     return 0;
 }
@@ -236,7 +252,8 @@ static struct scan scan_subject(struct fixture *fixture, uint32_t number, uint32
 static int count_unremoved(void *context, const struct gs_stored_row *row) {
     struct scan *scan = context;
     struct gs_buffer stripped = {0};
-    assert_true(!row->intact || gs_erase_subjects_from_record(row->record, scan->fixture->erased, &stripped) == 0);
+    assert_true(!row->intact ||
+                gs_erase_subjects_from_record(row->record, scan->fixture->erased, NULL, &stripped) == 0);
     scan->records += stripped.length > 0 ? 1 : 0;
     gs_buffer_close(&stripped);
     return 0;
@@ -428,16 +445,26 @@ static void test_a_pass_covers_a_log_that_was_set_aside(void **state) {
     engine->close(copy.store);
 }
 
-static void test_the_note_of_release_0_5(void **state) {
+/* That release has left the names in the audit log and in SQL, so its erasures are carried out again. */
+static void test_the_note_of_release_0_8(void **state) {
     struct fixture *fixture = *state;
-    const uint64_t sum = fixture->author.clock;
+    struct gs_buffer old = {0}, note = {0};
+    struct gs_reader reader;
+    uint64_t mark = 0;
     erase(fixture, 0, 0);
     (void)run_pass(fixture);
-    assert_int_equal(gs_notes_put(fixture->directory, GS_NOTE_SUBJECTS, gs_slice_make(&sum, sizeof sum)), 0);
+    assert_int_equal(gs_notes_read(fixture->directory, GS_NOTE_SUBJECTS, &old), 0);
+    gs_reader_init(&reader, old.bytes, old.length);
+    (void)gs_read_value(&reader), (void)gs_read_value(&reader);
+    gs_buffer_append(&note, old.bytes, (size_t)(reader.at - old.bytes));
+    memcpy(&mark, gs_subject_key(&fixture->ids[0]).bytes, sizeof mark);
+    gs_write_uint(&note, mark ^ fixture->author.clock ^ (uint64_t)'p' << 56);
+    gs_write_uint(&note, UINT64_MAX);
+    assert_int_equal(gs_notes_put(fixture->directory, GS_NOTE_SUBJECTS, slice_of(&note)), 0);
+    assert_true(run_pass(fixture) >= RECORDS);
     assert_int_equal(run_pass(fixture), 1);
-    assert_int_equal(gs_notes_put(fixture->directory, GS_NOTE_SUBJECTS, gs_slice_make(&sum, sizeof sum)), 0);
-    erase(fixture, 1, 0);
-    (void)run_pass(fixture);
+    gs_buffer_close(&old);
+    gs_buffer_close(&note);
 }
 
 static void test_a_pass_waits_for_a_damaged_record(void **state) {
@@ -479,49 +506,6 @@ static void test_repaired_records_are_candidates(void **state) {
     assert_in_range(scan_subject(fixture, 0, 0).candidates, 100, RECORDS - 50);
 }
 
-static void ignore_progress(void *context, uint64_t done) {
-    (void)context, (void)done;
-}
-
-static void make_note(const char *kind, const struct gs_buffer *record, struct gs_buffer *out) {
-    const bool has_progress = strcmp(kind, "left-1") != 0;
-    out->length = 0;
-    if (strcmp(kind, "held-1") == 0) {
-        gs_buffer_text(out, "\x94\x01\xff\x07");
-        gs_write_bin(out, record->bytes, record->length);
-    } else {
-        gs_buffer_text(out, has_progress ? "\x93\x02\x91" : "\x92\x01\x91");
-        gs_buffer_append(out, record->bytes, record->length);
-        gs_buffer_append(out, "\x92\x00\x01", has_progress ? 3 : 0);
-    }
-}
-
-static void test_an_offline_erasure_covers_all_notes_with_records(void **state) {
-    static const char *const kinds[] = {"left-1", "import-1", "lost-copy-1", "held-1"};
-    struct fixture *fixture = *state;
-    const struct gs_erasure erasure = {.actor = gs_slice_make("game", 4), .progress = ignore_progress};
-    struct gs_buffer record = {0}, erased = {0}, note = {0};
-    while (erased.length == 0) {
-        record.length = 0;
-        draw_record(fixture, &record);
-        assert_int_equal(gs_erase_from_record(slice_of(&record), erasure.actor, &erased, &(struct gs_erasable){0}), 0);
-    }
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        struct gs_buffer stored = {0};
-        make_note(kinds[i], &record, &note);
-        assert_int_equal(gs_note_place_put(&(struct gs_note_place){.store = fixture->store}, kinds[i], slice_of(&note)),
-                         0);
-        assert_int_equal(gs_erase_actor(fixture->store, &erasure, &(struct gs_erasure_report){0}), 0);
-        assert_int_equal(gs_note_rows_read(fixture->store, kinds[i], &stored, NULL), 0);
-        make_note(kinds[i], &erased, &note);
-        assert_int_equal(gs_slice_compare(slice_of(&stored), slice_of(&note)), 0);
-        gs_buffer_close(&stored);
-    }
-    gs_buffer_close(&record);
-    gs_buffer_close(&erased);
-    gs_buffer_close(&note);
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_the_index_finds_what_a_scan_finds, set_up, tear_down),
@@ -533,10 +517,9 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_the_note_and_the_index_of_another_log_are_ignored, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_finished_erasures_outlast_a_rewind, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_pass_covers_a_log_that_was_set_aside, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_the_note_of_release_0_5, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_the_note_of_release_0_8, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_pass_waits_for_a_damaged_record, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_repaired_records_are_candidates, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_an_offline_erasure_covers_all_notes_with_records, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -646,9 +646,9 @@ int gs_import_settle_merged(struct gs_core *core) {
 }
 
 /* A command under way borrows from the records, so they are replaced only when there is none. */
-static int strip(struct gs_core *core, struct gs_slice subject) {
+int gs_import_strip(struct gs_core *core) {
     struct gs_import *import = core->import;
-    int error = gs_held_strip(core, subject);
+    int error = gs_held_strip(core);
     import->must_strip = import->command != NULL;
     for (uint32_t i = 0; error == 0 && !import->must_strip && i < import->note_count; i++) {
         struct gs_import_note *note = &import->notes[i];
@@ -656,7 +656,7 @@ static int strip(struct gs_core *core, struct gs_slice subject) {
         for (uint32_t j = 0; error == 0 && !note->finished && j < note->record_count; j++) {
             struct gs_buffer stripped = {0};
             bool changed = false;
-            error = gs_strip_with_subjects(core, slice_of(&note->records[j]), subject, &stripped, &changed);
+            error = gs_strip_with_subjects(core, slice_of(&note->records[j]), &stripped, &changed);
             gs_buffer_close(changed ? &note->records[j] : &stripped);
             note->records[j] = changed ? stripped : note->records[j];
             any = any || changed;
@@ -664,14 +664,6 @@ static int strip(struct gs_core *core, struct gs_slice subject) {
         error = error == 0 && any ? gs_import_save_note(core, i) : error;
     }
     return error;
-}
-
-int gs_import_strip(struct gs_core *core) {
-    return strip(core, (struct gs_slice){0});
-}
-
-int gs_import_erase_subject(struct gs_core *core, struct gs_slice subject) {
-    return core->import->command != NULL ? GS_EOVERLOADED : strip(core, subject);
 }
 
 /* Of events that were found, those of other regions: their authors may have found them, too. They would write them

@@ -69,9 +69,6 @@ void gs_import_close(struct gs_core *core);
  * records of discarded fork branches, in memory and in their notes. For the latter, this is postponed while a write
  * uses them. Returns 0 or GS_ENOMEM. */
 int gs_import_strip(struct gs_core *core);
-/* The same, and also removes the data of `subject`, whose erasure need not be in the log. Returns GS_EOVERLOADED
- * instead of postponing it. */
-int gs_import_erase_subject(struct gs_core *core, struct gs_slice subject);
 
 /* Fills in the statistics about the events of discarded fork branches that this node writes again. */
 void gs_import_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);

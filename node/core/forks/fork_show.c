@@ -379,10 +379,9 @@ static int answer_one(const struct gs_core *core, struct gs_command *command) {
 int gs_forks_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_FORKS);
     const struct gs_forks_request *request = &command->request.forks;
-    command->error = request->erases_subject      ? gs_import_erase_subject(core, request->subject)
-                     : request->dismissed_seq > 0 ? gs_lost_copies_dismiss(core, request->id, request->dismissed_seq)
-                     : request->plans_repeat      ? plan_repeat(core, command)
-                     : request->id.length > 0     ? answer_one(core, command)
-                                                  : answer_all(core, command);
+    command->error = request->dismissed_seq > 0 ? gs_lost_copies_dismiss(core, request->id, request->dismissed_seq)
+                     : request->plans_repeat    ? plan_repeat(core, command)
+                     : request->id.length > 0   ? answer_one(core, command)
+                                                : answer_all(core, command);
     return gs_update_answer(update, command);
 }

@@ -124,10 +124,10 @@ static int keep_note(struct gs_core *core, const struct gs_held *held) {
 }
 
 /* Replaces the batch at `*link` if it has erased data. */
-static int strip(struct gs_core *core, struct gs_held **link, struct gs_slice subject, bool *ret_changed) {
+static int strip(struct gs_core *core, struct gs_held **link, bool *ret_changed) {
     struct gs_held *old = *link;
     struct gs_buffer record = {0};
-    int error = gs_strip_with_subjects(core, gs_slice_make(old->record, old->length), subject, &record, ret_changed);
+    int error = gs_strip_with_subjects(core, gs_slice_make(old->record, old->length), &record, ret_changed);
     if (error == 0 && *ret_changed) {
         struct gs_held *held = malloc(sizeof *held + record.length);
         error = held == NULL ? GS_ENOMEM : 0;
@@ -144,11 +144,11 @@ static int strip(struct gs_core *core, struct gs_held **link, struct gs_slice su
     return error;
 }
 
-int gs_held_strip(struct gs_core *core, struct gs_slice subject) {
+int gs_held_strip(struct gs_core *core) {
     int error = 0;
     for (struct gs_held **link = &core->quarantine->oldest; *link != NULL && error == 0; link = &(*link)->next) {
         bool changed = false;
-        error = strip(core, link, subject, &changed);
+        error = strip(core, link, &changed);
         error = error == 0 && changed ? keep_note(core, *link) : error;
     }
     return error;
@@ -172,7 +172,7 @@ int gs_held_put(struct gs_core *core, const struct gs_batch_head *head, struct g
     held->rights_moves = core->quarantine->rights_moves;
     struct gs_held **link = add(core, held);
     bool changed = false;
-    int error = strip(core, link, (struct gs_slice){0}, &changed);
+    int error = strip(core, link, &changed);
     return error != 0 ? error : keep_note(core, *link);
 }
 

@@ -39,9 +39,8 @@ bool gs_held_is_next(const struct gs_core *core, const struct gs_held *held);
 /* Removes the batch at `*link` from the quarantine list, frees it, and deletes its stored copy. Returns 0 or
  * GS_ENOMEM. */
 int gs_held_remove(struct gs_core *core, struct gs_held **link);
-/* Removes erased data (state/strip.h), and that of `subject` unless it is empty, from all quarantined batches and from
- * their notes. Returns 0 or GS_ENOMEM. */
-int gs_held_strip(struct gs_core *core, struct gs_slice subject);
+/* Removes erased data (state/strip.h) from all quarantined batches and from their notes. Returns 0 or GS_ENOMEM. */
+int gs_held_strip(struct gs_core *core);
 /* Parses the batch head of an encoded record. False if the record is malformed. */
 bool gs_held_read_head(struct gs_slice encoded, struct gs_batch_head *ret_head);
 /* Retries the quarantined batches that may have become valid, or that an operator has released. Discards obsolete

@@ -5,7 +5,6 @@
 #include "node/core/replica.h"
 #include "node/core/show/erased_subjects.h"
 #include "node/core/state/private.h"
-#include "node/model/actor.h"
 
 struct finding {
     const struct gs_core *core;
@@ -27,8 +26,8 @@ static const struct gs_removal *find(void *context, const struct gs_event_change
     return &finding->last;
 }
 
-int gs_strip_with_subjects(const struct gs_core *core, struct gs_slice record, struct gs_slice subject,
-                           struct gs_buffer *out, bool *ret_changed) {
+int gs_strip_with_subjects(const struct gs_core *core, struct gs_slice record, struct gs_buffer *out,
+                           bool *ret_changed) {
     struct finding finding = {.core = core, .is_erased = gs_erasure_has};
     struct gs_arena arena = {0};
     struct gs_record parsed;
@@ -44,9 +43,7 @@ int gs_strip_with_subjects(const struct gs_core *core, struct gs_slice record, s
     error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
     error = error != 0 ? error : gs_record_peek_detached(&parsed, events, head.count);
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
-        is_erased[i] = events[i].detached.length > 0 &&
-                       (gs_core_hides_data(core, &events[i]) ||
-                        (subject.length > 0 && gs_actor_owns_event(events[i].actor, events[i].detached, subject)));
+        is_erased[i] = events[i].detached.length > 0 && gs_core_hides_data(core, &events[i]);
     }
     gs_arena_close(&arena);
     const struct gs_strip strip = {.find = find, .context = &finding, .events = is_erased};

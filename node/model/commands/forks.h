@@ -39,7 +39,6 @@ struct gs_forks_request {
     uint8_t key[16];
     /* Each of these that is not empty restricts the events too: to a subject's, a type's, and an id's. */
     struct gs_slice subject, aggregate_type, aggregate_id;
-    bool erases_subject;    /* the command only removes the data of the events of `subject` */
     uint64_t dismissed_seq; /* if not 0, the command only dismisses the listed events of `id` up to this number */
     /* The command only removes `settled` from the list, and plans the repetition of the first matching event from the
      * place `offset` on. */

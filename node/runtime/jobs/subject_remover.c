@@ -6,9 +6,10 @@
 #include "node/store/reason.h"
 
 enum {
-    DELAY_MS = 5000, /* the request that wrote the erasure is rewriting its own region's log */
+    SUBJECTS_PER_MS =
+        200, /* a pass begins with a look at all erased subjects, so it waits for longer if they are many */
     RETRY_MS = 1000,
-    BUSY_MS = 100,
+    BUSY_MS = 50,
     SAVE_MS = 2000 /* a restart repeats about this much work */
 };
 
@@ -41,13 +42,13 @@ void gs_subject_remover_tick(struct gs_subject_remover *remover, struct gs_store
     if (remover->job.phase == GS_BACKGROUND_RUNNING) {
         return;
     }
-    if (remover->is_due && (!remover->pass.is_active || remover->pass.awaits_repair)) {
+    if (remover->is_due && (!remover->pass.is_active || remover->pass.awaits_repair || remover->pass.awaits_audit)) {
         gs_subject_pass_reset(&remover->pass);
         remover->is_due = gs_core_visit_erased_subjects(core, NULL, add_subject, &remover->pass) != 0;
         if (remover->is_due) { /* out of memory; the next tick tries again */
             gs_subject_pass_reset(&remover->pass);
         } else if (remover->pass.is_active) {
-            gs_background_request(&remover->job, DELAY_MS);
+            gs_background_request(&remover->job, remover->pass.count / SUBJECTS_PER_MS);
         }
     }
     if (remover->pass.is_active) {

@@ -1,9 +1,7 @@
-/* Removes the `data` and `metadata` of erased subjects' events from this region's log, so that one request erases a
- * subject in all regions.
+/* Removes erased subjects from this region's disk, so that one request erases a subject in all regions.
  *
- * A pass (node/history/subject_pass.h) runs on the store's thread, a few seconds after a start or after an erasure has
- * arrived. An event that arrives after the erasure needs no pass, because the loop removes its data before the commit.
- */
+ * A pass (node/history/subject_pass.h) runs on the store's thread after a start, and after an erasure has arrived. An
+ * event that arrives after the erasure needs no pass, because the loop removes its data before the commit. */
 #ifndef GS_NODE_RUNTIME_JOBS_SUBJECT_REMOVER_H
 #define GS_NODE_RUNTIME_JOBS_SUBJECT_REMOVER_H
 

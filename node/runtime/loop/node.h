@@ -23,6 +23,7 @@
 
 struct gs_controls;
 struct gs_family;
+struct gs_audit;
 struct gs_finder;
 struct gs_lease;
 struct gs_node;
@@ -97,6 +98,8 @@ void gs_node_set_observer(struct gs_node *node, struct gs_call_observer observer
 void gs_node_set_reporter(struct gs_node *node, struct gs_peer_reporter reporter);
 /* Lends the search index, which may be NULL, until the node has closed. Call it before the loop runs. */
 void gs_node_set_finder(struct gs_node *node, struct gs_finder *finder);
+/* Lends the audit log, from which erasures remove subjects, until the node's store has closed. */
+void gs_node_set_audit(struct gs_node *node, struct gs_audit *audit);
 /* Returns the controls of a development node, which are valid until gs_node_stop, or NULL for any other node. */
 struct gs_controls *gs_node_controls(struct gs_node *node);
 /* Refuses new commands from now on; what is under way is finished. */

@@ -135,7 +135,6 @@ static const char *why_reload(const struct gs_node *node) {
 
 /* Also discards everything that was derived from the core. */
 static void discard_core(struct gs_node *node) {
-    gs_rewriter_give_up(&node->rewriter, node->gateway, GS_ESTORE);
     node->measured.commit = 0;
     uv_timer_stop(&node->timer);
     uv_timer_stop(&node->grace);

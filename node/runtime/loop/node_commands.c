@@ -39,11 +39,6 @@ static uint32_t run_commands(struct gs_node *node, struct gs_command *const *com
         gs_gateway_answer(node->gateway, first);
         return 1;
     }
-    if (first->kind == GS_COMMAND_REWRITE) {
-        gs_rewriter_take(&node->rewriter, node->gateway,
-                         gs_recovery_is_store_usable(node->recovery) ? node->store : NULL, first);
-        return 1;
-    }
     struct gs_core_event event = {
         .type = GS_CORE_COMMAND, .command = first, .queued = commands + 1, .queued_count = count - 1};
     return 1 + gs_node_step(node, &event);

@@ -20,7 +20,6 @@
 #include "node/runtime/jobs/pruner.h"
 #include "node/runtime/jobs/purger.h"
 #include "node/runtime/jobs/remover.h"
-#include "node/runtime/jobs/rewriter.h"
 #include "node/runtime/jobs/sql_states.h"
 #include "node/runtime/jobs/subject_remover.h"
 #include "node/runtime/jobs/verdicts.h"
@@ -74,7 +73,6 @@ struct gs_node {
     bool is_nearly_full; /* states and views used most of their memory at the last status update */
     struct gs_sql_states *sql_states;
     struct gs_purger *purger; /* NULL: nobody is told */
-    struct gs_rewriter rewriter;
     struct gs_remover *remover;
     struct gs_subject_remover subject_remover;
     gs_hlc subject_cutoff; /* the time of the latest erasure of a subject, or 0 */

@@ -214,6 +214,10 @@ void gs_node_set_finder(struct gs_node *node, struct gs_finder *finder) {
     gs_healer_set_finder(node->healer, finder);
 }
 
+void gs_node_set_audit(struct gs_node *node, struct gs_audit *audit) {
+    node->subject_remover.pass.audit = audit;
+}
+
 void gs_node_shut(struct gs_node *node) {
     node->observer = (struct gs_call_observer){0};
     node->payer = (struct gs_payer){0};
@@ -239,7 +243,6 @@ void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *con
     node->closed = closed;
     node->closed_context = context;
     node->closing = gs_recovery_step(&node->recovery, GS_ON_STOP) == GS_DO_AWAIT_THREAD ? 2 : 1;
-    gs_rewriter_give_up(&node->rewriter, node->gateway, GS_ESHUTDOWN);
     if (node->core != NULL) {
         abandon_commands(node);
         gs_cells_abandon(node->core);

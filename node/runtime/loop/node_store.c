@@ -70,20 +70,6 @@ static void on_appended(void *context, uint64_t tag, int error) {
     gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_STORED, .stored = {.commit = tag, .error = error}});
 }
 
-static void on_rewritten(void *context, uint64_t tag, int error) {
-    struct gs_node *node = context;
-    if (error == GS_EIO) {
-        gs_node_fail(
-            node,
-            "the store reported an input/output error; the contents of the disk are unknown, so the node is stopping");
-    } else if (error == GS_ESTORE) {
-        char reason[GS_PROBLEM_DETAIL_MAX];
-        gs_store_thread_reason(node->store, reason);
-        gs_log(GS_LOG_WARNING, "removal_delayed", "a subject's data could not be removed: %s", reason);
-    }
-    gs_rewriter_done(&node->rewriter, node->gateway, tag, error);
-}
-
 /* Nobody waits for the store any more. */
 static void refuse_writes(struct gs_node *node) {
     gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_STORE_AWAY});
@@ -98,7 +84,6 @@ static void on_away(void *context, bool away, bool open, const char *reason) {
     const enum gs_recovery_action action =
         gs_recovery_step(&node->recovery, away ? GS_ON_STORE_AWAY : GS_ON_STORE_BACK);
     if (action == GS_DO_BEGIN_OUTAGE) {
-        gs_rewriter_give_up(&node->rewriter, node->gateway, GS_ESTORE);
         gs_log(GS_LOG_ERROR, "store_away",
                "the store is unavailable: %s; reads continue, and writes are rejected until it recovers", reason);
         uv_timer_start(&node->grace, on_grace_over, OUTAGE_GRACE_MS, 0);
@@ -145,7 +130,6 @@ struct gs_store_callbacks gs_node_store_callbacks(struct gs_node *node) {
                                        .notes_failed = on_failed,
                                        .log_read = on_log_read,
                                        .kept = on_kept,
-                                       .rewritten = on_rewritten,
                                        .truncated = on_truncated,
                                        .away = on_away,
                                        .breaker_threshold = node->config.breaker_threshold,

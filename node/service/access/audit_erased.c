@@ -1,38 +1,13 @@
 #include "node/service/access/audit_erased.h"
 
 #include "node/service/request/json_walk.h"
-#include "node/service/request/target.h"
-#include "node/store/erased.h"
+#include "node/store/audit/erasure.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
 
-#include <stdio.h>
-#include <string.h>
-
 enum { ENTRY_DEPTH_MAX = 2 };
 
-/* Appends the replacement to `out` if `target` names an erased subject. 0 or GS_ENOMEM. */
-static int redact_target(struct gs_erased *erased, struct gs_slice target, struct gs_buffer *out) {
-    static const char prefix[] = "/subjects/";
-    if (target.length < sizeof prefix || memcmp(target.bytes, prefix, sizeof prefix - 1) != 0) {
-        return 0;
-    }
-    char path[GS_AUDIT_TEXT_MAX + 1];
-    struct gs_arena arena = {0};
-    struct gs_target parsed = {0};
-    struct gs_fault fault = {0};
-    (void)snprintf(path, sizeof path, "%.*s", (int)target.length, (const char *)target.bytes);
-    const int error = gs_target_parse(path, NULL, &arena, &parsed, &fault);
-    if (error == 0 && gs_erased_cutoff(erased, gs_actor_id_from_name(parsed.segments[1])) != 0) {
-        const char *name = path + sizeof prefix - 1;
-        gs_buffer_printf(out, "%s%s%s", prefix, GS_ERASED_ACTOR, name + strcspn(name, "/"));
-    }
-    gs_arena_close(&arena);
-    return error == GS_ENOMEM ? error : out->failed;
-}
-
-/* An empty `target` leaves the entry's target unchanged. */
 static void write_entry(struct gs_slice entry, bool is_hidden, struct gs_slice target, struct gs_buffer *out) {
     struct gs_json_walk walk = gs_json_walk_into(entry);
     gs_json_object(out, NULL);
@@ -43,7 +18,7 @@ static void write_entry(struct gs_slice entry, bool is_hidden, struct gs_slice t
             gs_json_text(out, NULL, GS_ERASED_ACTOR);
         } else if (is_hidden && gs_slice_is(name, "address")) {
             gs_json_text(out, NULL, "");
-        } else if (target.length > 0 && gs_slice_is(name, "target")) {
+        } else if (gs_slice_is(name, "target")) {
             gs_json_slice(out, NULL, target);
         } else {
             gs_json_raw(out, NULL, gs_json_walk_value(&walk));
@@ -54,20 +29,21 @@ static void write_entry(struct gs_slice entry, bool is_hidden, struct gs_slice t
 
 static int redact_entry(struct gs_erased *erased, struct gs_slice entry, bool omits_hidden, struct gs_buffer *out) {
     struct gs_buffer value = {0};
-    struct gs_buffer target = {0};
-    uint64_t time_ms = 0;
+    char target[GS_AUDIT_TARGET_SIZE];
     int error = gs_json_parse((const char *)entry.bytes, entry.length, ENTRY_DEPTH_MAX, &value, NULL);
     const struct gs_slice map = gs_slice_make(value.bytes, value.length);
-    error = error != 0 ? error : gs_time_parse(gs_map_text(map, "time"), &time_ms);
-    error = error != 0 ? error : redact_target(erased, gs_map_text(map, "target"), &target);
+    struct gs_audit_entry shown = {0};
+    error = error != 0 ? error : gs_time_parse(gs_map_text(map, "time"), &shown.time_ms);
     if (error == 0) {
-        const bool is_hidden = gs_erased_hides_actor(erased, gs_map_text(map, "subject"), gs_hlc_from_ms(time_ms));
+        const bool is_hidden =
+            gs_erased_hides_actor(erased, gs_map_text(map, "subject"), gs_hlc_from_ms(shown.time_ms));
+        shown.target = gs_map_text(map, "target");
+        (void)gs_audit_entry_blank(erased, &shown, target);
         if (!is_hidden || !omits_hidden) {
-            write_entry(entry, is_hidden, gs_slice_make(target.bytes, target.length), out);
+            write_entry(entry, is_hidden, shown.target, out);
         }
     }
     gs_buffer_close(&value);
-    gs_buffer_close(&target);
     return error;
 }
 

@@ -244,13 +244,12 @@ static void observe_call(void *context, const struct gs_action_call *call, int e
     gs_buffer_close(&json);
 }
 
-void gs_service_erase_calls(const struct gs_service *service, struct gs_slice id) {
+/* Removes the failures whose actor has this gs_actor_id, or whose text has `id` as a word, and likewise the
+ * rejections. An empty id removes all. */
+static void observe_erasure(void *context, struct gs_slice id) {
+    const struct gs_service *service = context;
     erase_failures(service->failures, id);
     gs_rejections_erase(service->rejections, id);
-}
-
-static void observe_erasure(void *context, struct gs_slice id) {
-    gs_service_erase_calls(context, id);
 }
 
 struct gs_call_observer gs_service_observer(struct gs_service *service) {

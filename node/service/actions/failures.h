@@ -14,10 +14,7 @@ struct gs_service;
 struct gs_failures *gs_failures_new(void);
 void gs_failures_free(struct gs_failures *failures);
 
-/* Removes the failures whose actor has this gs_actor_id, or whose text has `id` as a word, and likewise the
- * rejections (rejections.h). An empty id removes all. */
-void gs_service_erase_calls(const struct gs_service *service, struct gs_slice id);
-/* Returns the time of the last such call, or 0. */
+/* Returns the time at which an erasure last removed failures, or 0. */
 uint64_t gs_failures_erased_ms(struct gs_failures *failures);
 
 /* Returns the observer that records failures in the service. It is valid until the service is freed. */

@@ -33,18 +33,17 @@
     x-aggregates: unrestricted
     summary: Erase a subject
     description: |
-      With `hideActor`, which is the default for players, all regions show `(erased)` instead of the subject in the
-      events and audit entries that exist so far. The signed log keeps the actor until retention purges the events.
-      A player can be named as `player:SUB` or `player:PLAYER_ID`. The player's pending timers are canceled.
+      All regions show `(erased)` instead of the subject in the events and audit entries that exist so far, and remove
+      its name and address from the audit log and the SQL tables. The signed log keeps the actor until retention purges
+      the events. A player can be named as `player:SUB` or `player:PLAYER_ID`. The player's pending timers are canceled.
+      A subject cannot erase itself.
 
-      The request also erases the `data` and `metadata` of the subject's events. Their operations are not
+      All regions also erase the `data` and `metadata` of the subject's events. Their operations are not
       erased, because the state is derived from them. Signatures and hash chains remain valid, and the history marks the
       events with `dataErased`. The request can be repeated.
 
-      Each request processes one segment of the log. Repeat the request with `next` as `cursor` until `next` is null.
-
-      Unless it hides the actor, the request erases only from this region's log, so send it to every region. A region that receives an event
-      later gets the sender's copy, which still has the data unless the sender has erased it.
+      The request waits up to five seconds for the removal from this region's disk, which continues in any case. To wait
+      longer, repeat the request with `next` as `cursor` until `next` is null.
     requestBody:
       required: false
       content:
@@ -53,7 +52,7 @@
           example: {}
     responses:
       "200":
-        description: One segment of the log was processed.
+        description: The subject is erased.
         content: {application/json: {schema: {$ref: "#/components/schemas/SubjectErased"}}}
     x-problems: [region_retired, draining]
   get:
@@ -89,8 +88,8 @@ SubjectErase:
   type: object
   additionalProperties: false
   properties:
-    cursor: {type: string, description: "The `next` value of the previous response. If absent, erasure starts at the beginning of the log."}
-    hideActor: {type: boolean, description: "Whether to hide the actor in all regions. The default is true for a player, and false for other subjects. It has no effect together with `cursor`."}
+    cursor: {type: string, description: "The `next` value of the previous response. With it, the request only waits."}
+    hideActor: {type: boolean, enum: [true], description: "An erasure always hides the actor."}
 SubjectErased:
   type: object
   additionalProperties: false
@@ -98,12 +97,12 @@ SubjectErased:
   properties:
     subject: {type: string}
     actorHidden: {type: boolean, description: "Whether this request has hidden the actor."}
-    events: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of the subject's events in this segment of the log."}
-    erased: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of those events whose data this request erased."}
-    records: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of log records that this request rewrote."}
+    events: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of the subject's events in this region. Like the next two numbers, it is 0 until `next` is null."}
+    erased: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of those events whose data was erased."}
+    records: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of log records that were rewritten."}
     lookedThrough: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of log records scanned or skipped so far."}
     of: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The total number of log records."}
-    next: {type: string, nullable: true, description: "The `cursor` value for the next request, or null when the end of the log is reached."}
+    next: {type: string, nullable: true, description: "The `cursor` value for the next request, or null when this region has completed the removal."}
 SubjectErasureProgress:
   type: object
   additionalProperties: false

@@ -61,6 +61,8 @@ struct gs_audit {
     struct gs_audit_source *source;
     bool has_coverage; /* it has been read */
     struct gs_audit_coverage stored, flight_coverage;
+    struct gs_audit_erasure erasure; /* in progress, unless its count is 0 */
+    struct gs_buffer erasing;        /* holds its subjects */
 
     pthread_mutex_t lock; /* guards the rest */
     struct gs_audit_row *first, *last;
@@ -78,6 +80,8 @@ struct gs_audit {
     gs_hlc gap_end;  /* no later event has lost its entry; UINT64_MAX until the source has found the last event */
     uint64_t losses; /* flights */
     uint64_t lost;   /* for want of memory or of room, or refused */
+    struct gs_buffer erasures; /* that wait, as an array of struct gs_subject_cutoff */
+    int erasure_error;
 };
 
 static const char *const kind_names[GS_AUDIT_KINDS] = {"write", "admin", "read", "refusal"};
@@ -268,10 +272,24 @@ static bool has_gap(struct gs_audit *audit) {
     return result;
 }
 
+/* With both locks. A blanked sum becomes a single entry, because those of two subjects would have the same key. */
+static void blank_queue(struct gs_audit *audit) {
+    struct gs_erased *erased = audit->source != NULL ? audit->source->erased : NULL;
+    char target[GS_AUDIT_TARGET_SIZE];
+    for (struct gs_audit_row *row = gs_erased_generation(erased) > 0 ? audit->first : NULL; row != NULL;
+         row = row->next) {
+        if (gs_audit_entry_blank(erased, &row->kept, target)) {
+            row->kept.target.bytes = gs_arena_copy(&audit->rows, row->kept.target.bytes, row->kept.target.length);
+            row->summed = false;
+        }
+    }
+}
+
 /* With `writing`: the queue takes off. The source has added the missing entries up to `derived`. */
 static void take_off(struct gs_audit *audit, gs_hlc derived) {
     pthread_mutex_lock(&audit->lock);
     say_lost(audit);
+    blank_queue(audit);
     /* An entry is not late before its turn has come. */
     gs_queue_delay_note(GS_QUEUE_AUDIT, audit->count > 0 ? audit->queued_ms + audit->turns * WRITE_EVERY_MS : 0,
                         gs_mono_ms());
@@ -405,6 +423,55 @@ static int write_for_waiters(struct gs_audit *audit) {
     return result;
 }
 
+/* With `writing`. The next job has the waiting erasures, except those that an earlier one has finished. */
+static void begin_erasure(struct gs_audit *audit) {
+    gs_buffer_close(&audit->erasing);
+    pthread_mutex_lock(&audit->lock);
+    audit->erasing = audit->erasures;
+    audit->erasures = (struct gs_buffer){0};
+    pthread_mutex_unlock(&audit->lock);
+    struct gs_subject_cutoff *subjects = (void *)audit->erasing.bytes;
+    audit->erasure = (struct gs_audit_erasure){.erased = audit->source->erased, .subjects = subjects};
+    for (size_t i = 0; i < audit->erasing.length / sizeof *subjects; i++) {
+        struct gs_subject_removal removal;
+        (void)gs_erased_subject_status(audit->erasure.erased, subjects[i].id, &removal);
+        if (removal.audited < subjects[i].cutoff) {
+            subjects[audit->erasure.count++] = subjects[i];
+        }
+    }
+}
+
+/* With `writing`, and after all that waited was written. Returns like gs_audit_engine_methods.blank. */
+static int erase(struct gs_audit *audit) {
+    struct gs_audit_erasure *job = &audit->erasure;
+    if (job->count == 0) {
+        begin_erasure(audit);
+    }
+    if (job->count == 0) {
+        return 0;
+    }
+    const int result = audit->engine->methods->blank(audit->engine, job);
+    for (; result == 0 && job->count > 0; job->count--) {
+        const struct gs_subject_cutoff *subject = &job->subjects[job->count - 1];
+        gs_erased_report_removal(job->erased, subject->id, (struct gs_subject_removal){.audited = subject->cutoff});
+    }
+    return result == 0 ? 1 : result; /* other erasures may wait */
+}
+
+void gs_audit_erase(struct gs_audit *audit, const struct gs_subject_cutoff *subjects, uint32_t count) {
+    pthread_mutex_lock(&audit->lock);
+    gs_buffer_append(&audit->erasures, subjects, count * sizeof *subjects);
+    pthread_mutex_unlock(&audit->lock);
+    gs_background_request(&audit->job, 0);
+}
+
+int gs_audit_erasure_error(struct gs_audit *audit) {
+    pthread_mutex_lock(&audit->lock);
+    const int error = audit->away ? GS_ESTORE : audit->erasure_error;
+    pthread_mutex_unlock(&audit->lock);
+    return error;
+}
+
 static void step(void *context) {
     struct gs_audit *audit = context;
     pthread_mutex_lock(&audit->writing);
@@ -414,6 +481,8 @@ static void step(void *context) {
     if (audit->source != NULL) {
         audit->source->hold(audit->source, away || is_behind ? audit->stored.clock + 1 : 0);
     }
+    /* A gap is filled first, because a start may derive entries before it has found the erased subjects. */
+    const int erasing = away || is_behind || audit->source == NULL ? 0 : erase(audit);
     uint64_t now = gs_removal_clock_ms();
     bool has_work = !away && audit->engine->methods->tend != NULL && audit->engine->methods->tend(audit->engine);
     if (!away && audit->retention_ms != 0 && now > audit->retention_ms && gs_mono_ms() >= audit->trim_ms) {
@@ -425,11 +494,14 @@ static void step(void *context) {
     pthread_mutex_unlock(&audit->writing);
     pthread_mutex_lock(&audit->lock);
     const uint64_t pause_ms = audit->lost > 0 || audit->count > 0 ? audit->turns * WRITE_EVERY_MS : IDLE_MS;
+    audit->erasure_error = erasing < 0 && erasing != GS_EBUSY ? erasing : 0;
     pthread_mutex_unlock(&audit->lock);
     if (away) {
         gs_background_retry(&audit->job, RETRY_EVERY_MS, RETRY_EVERY_MS);
     } else {
-        gs_background_request(&audit->job, goes_on ? 1 : has_work || is_behind ? WRITE_EVERY_MS : pause_ms);
+        gs_background_request(&audit->job, goes_on || erasing > 0                 ? 1
+                                           : has_work || is_behind || erasing < 0 ? WRITE_EVERY_MS
+                                                                                  : pause_ms);
     }
 }
 
@@ -485,6 +557,9 @@ int gs_audit_open(const char *url, const char *directory, uint64_t retention_ms,
 void gs_audit_set_source(struct gs_audit *audit, struct gs_audit_source *source) {
     if (audit != NULL) {
         pthread_mutex_lock(&audit->writing);
+        pthread_mutex_lock(&audit->lock);
+        blank_queue(audit); /* the last entries are written without a source */
+        pthread_mutex_unlock(&audit->lock);
         audit->source = source;
         if (source != NULL) {
             source->hold(source, 1);
@@ -503,6 +578,8 @@ void gs_audit_close(struct gs_audit *audit) {
     gs_arena_close(&audit->rows);
     gs_table_close(&audit->sums);
     gs_buffer_close(&audit->spans);
+    gs_buffer_close(&audit->erasures);
+    gs_buffer_close(&audit->erasing);
     gs_buffer_close(&audit->stored.spans);
     gs_buffer_close(&audit->flight_coverage.spans);
     pthread_mutex_destroy(&audit->lock);

@@ -27,6 +27,7 @@
 #include <sys/queue.h>
 
 struct gs_audit;
+struct gs_erased;
 
 #define GS_AUDIT_AGGREGATES "/state/"
 
@@ -109,6 +110,7 @@ struct gs_audit_source {
     /* Does a bounded part of the work, and calls gs_audit_add_derived for each entry. */
     void (*derive)(struct gs_audit_source *source, struct gs_audit_gap *gap);
     void (*hold)(struct gs_audit_source *source, gs_hlc clock); /* keeps the events from `clock` on; 0: none */
+    struct gs_erased *erased; /* new entries lose these subjects (erasure.h); may be NULL */
 };
 
 /* Borrows the source until a call with NULL. Set it before the first request begins. `audit` may be NULL. */

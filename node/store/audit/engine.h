@@ -5,7 +5,7 @@
 #define GS_NODE_STORE_AUDIT_ENGINE_H
 
 #include "node/base/table.h"
-#include "node/store/audit/audit.h"
+#include "node/store/audit/erasure.h"
 
 /* An entry, or the sum of several, that waits to be written. Its texts follow it: they are UTF-8 without NULs.
  * `kept.request_id` includes the traceparent and the reason, whose own members are empty. */
@@ -46,6 +46,9 @@ struct gs_audit_engine_methods {
     /* Removes some of the entries that are older. Returns 1 if more of them may be left, 0, or an error, after
      * which it is tried again later. */
     int (*trim)(struct gs_audit_engine *engine, uint64_t before_ms);
+    /* Blanks some of the job's entries, and advances its place. Returns 1 if more may be left, 0 once the engine's
+     * files have none, or an error, after which it is tried again. GS_EBUSY: a reader is in the way. */
+    int (*blank)(struct gs_audit_engine *engine, struct gs_audit_erasure *job);
     /* gs_audit_query, without the brackets. */
     int (*query)(struct gs_audit_engine *engine, const struct gs_audit_query *query, struct gs_buffer *out,
                  uint64_t *ret_next);
@@ -68,6 +71,8 @@ struct gs_audit_engine {
 /* `audit.db` in the directory; without one (NULL) in memory. */
 int gs_audit_sqlite_open(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
                          struct gs_problem *problem);
+/* The same for the file at `path`. */
+int gs_audit_sqlite_open_file(const char *path, struct gs_audit_engine **ret_engine, struct gs_problem *problem);
 /* audit_log, in either layout. Connects when there is something to do. */
 int gs_audit_postgres_open(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
                            struct gs_problem *problem);

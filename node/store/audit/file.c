@@ -2,10 +2,12 @@
 
 #include "node/base/clock.h"
 #include "node/store/audit/engine.h"
+#include "node/store/audit/salvage.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +15,7 @@
 #include <unistd.h>
 
 #define COPY "audit.db.damaged-"
+#define READABLE "-readable"
 
 enum { REOPEN_MS = 900 /* less than the pause after which the audit log retries a write */ };
 
@@ -20,6 +23,7 @@ struct file_engine {
     struct gs_audit_engine base;
     struct gs_audit_engine *open; /* owned; NULL while the file cannot be opened */
     uint64_t reopen_mono_ms;
+    struct gs_audit_salvage salvage;
     char directory[];
 };
 
@@ -111,6 +115,73 @@ static int trim(struct gs_audit_engine *base, uint64_t before_ms) {
     return result;
 }
 
+/* Moves the job to the next copy, in the order of their names. Returns false if there is none. */
+static bool find_next_copy(struct file_engine *file, struct gs_audit_erasure *job) {
+    struct dirent **names = NULL;
+    const int count = scandir(file->directory, &names, NULL, alphasort);
+    bool is_found = false;
+    for (int i = 0; i < count; i++) {
+        const char *name = names[i]->d_name;
+        if (!is_found && strncmp(name, COPY, strlen(COPY)) == 0 && strcmp(name, job->copy) > 0) {
+            const char *suffix = name + strlen(COPY) + strspn(name + strlen(COPY), "0123456789");
+            is_found = suffix[0] == '\0' || strcmp(suffix, READABLE) == 0;
+            (void)snprintf(job->copy, sizeof job->copy, "%s", name);
+        }
+        free(names[i]);
+    }
+    free((void *)names);
+    job->at = (struct gs_audit_erasure_place){0};
+    file->salvage = (struct gs_audit_salvage){0};
+    return is_found;
+}
+
+/* The readable copy follows the damaged one in the order of names. After an interruption, it gets the entries again. */
+static int salvage_copy(struct file_engine *file, const char *path) {
+    static const char *const suffixes[] = {"-wal", "-shm", ""};
+    char other[PATH_MAX + sizeof READABLE];
+    struct gs_audit_engine *readable = NULL;
+    (void)snprintf(other, sizeof other, "%s" READABLE, path);
+    int result = gs_audit_sqlite_open_file(other, &readable, &(struct gs_problem){0});
+    if (result == 0) {
+        readable->methods->close(readable);
+        result = gs_audit_salvage_step(path, other, &file->salvage);
+    }
+    for (int i = 0; result == 0 && i < 3; i++) {
+        (void)snprintf(other, sizeof other, "%s%s", path, suffixes[i]);
+        result = unlink(other) == 0 || errno == ENOENT ? 0 : GS_EIO;
+    }
+    return result;
+}
+
+/* A copy is opened for each step, because the operator or retention may remove it. */
+static int blank_copy(struct file_engine *file, struct gs_audit_erasure *job) {
+    char path[PATH_MAX];
+    struct gs_audit_engine *copy = NULL;
+    (void)snprintf(path, sizeof path, "%s/%s", file->directory, job->copy);
+    if (access(path, F_OK) != 0) {
+        return errno == ENOENT ? 0 : GS_EIO;
+    }
+    if (strstr(job->copy, READABLE) == NULL) {
+        return salvage_copy(file, path);
+    }
+    int result = gs_audit_sqlite_open_file(path, &copy, &(struct gs_problem){0});
+    if (result == 0) {
+        result = copy->methods->tend(copy) ? 1 : copy->methods->blank(copy, job);
+        copy->methods->close(copy);
+    }
+    return result;
+}
+
+/* If the log is found damaged, it is set aside first. */
+static int blank(struct gs_audit_engine *base, struct gs_audit_erasure *job) {
+    struct file_engine *file = (struct file_engine *)base;
+    if (!prepare(file)) {
+        return GS_ESTORE;
+    }
+    const int result = job->copy[0] == '\0' ? file->open->methods->blank(file->open, job) : blank_copy(file, job);
+    return file->open->is_damaged ? 1 : result != 0 ? result : find_next_copy(file, job);
+}
+
 static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query *query, struct gs_buffer *out,
                       uint64_t *ret_next) {
     struct file_engine *file = (struct file_engine *)base;
@@ -138,6 +209,7 @@ struct gs_audit_engine *gs_audit_file_open(const char *directory) {
                                                            .write = write_rows,
                                                            .read_coverage = read_coverage,
                                                            .trim = trim,
+                                                           .blank = blank,
                                                            .query = query_rows,
                                                            .tend = tend,
                                                            .close = close_engine};

@@ -2,7 +2,8 @@
  *
  * While `audit.db` cannot be opened, the engine is unavailable, so entries wait. If it is damaged, it is renamed to
  * `audit.db.damaged-MS`, where MS is the Unix time in milliseconds, and a new log begins. Retention deletes such a copy
- * when its newest entries have expired. */
+ * when its newest entries have expired. An erasure replaces it with its readable entries (salvage.h), under the same
+ * name with `-readable`, and blanks those too. */
 #ifndef GS_NODE_STORE_AUDIT_FILE_H
 #define GS_NODE_STORE_AUDIT_FILE_H
 

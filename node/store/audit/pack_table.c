@@ -145,6 +145,48 @@ int gs_audit_packs_trim(struct gs_audit_packs *packs, int64_t before_ms, bool *r
     return result == SQLITE_DONE ? SQLITE_OK : result;
 }
 
+/* --- erasure --- */
+
+/* Returns true if the copy differs. */
+static bool copy_blanked(struct gs_slice bytes, struct gs_erased *erased, struct gs_audit_open_pack *to,
+                         bool *ret_is_damaged) {
+    struct gs_audit_pack_cursor cursor = {0};
+    struct gs_audit_packed packed;
+    char target[GS_AUDIT_TARGET_SIZE];
+    bool has_changed = false;
+    while (bytes.length > 0) {
+        if (gs_audit_pack_read(&cursor, &bytes, &packed) != 0) {
+            return *ret_is_damaged = true;
+        }
+        has_changed |= gs_audit_entry_blank(erased, &packed.entry, target);
+        append(to, &packed);
+    }
+    return has_changed;
+}
+
+int gs_audit_packs_blank(struct gs_audit_packs *packs, struct gs_erased *erased, int64_t block, bool *ret_is_damaged) {
+    sqlite3_stmt *newest = packs->statements[NEWEST];
+    int64_t end = (block + 1) * GS_AUDIT_BLOCK;
+    int result = SQLITE_OK;
+    while (result == SQLITE_OK) {
+        struct gs_audit_open_pack copy = {0};
+        result = step(newest, (const int64_t[]){block * GS_AUDIT_BLOCK, end, INT64_MIN, INT64_MAX}, 4);
+        const bool has_changed =
+            result == SQLITE_ROW && copy_blanked(entries_of(newest), erased, &copy, ret_is_damaged);
+        copy.first = end = result == SQLITE_ROW ? sqlite3_column_int64(newest, 0) : end;
+        (void)sqlite3_reset(newest); /* repeats the error of the step */
+        if (has_changed && end == packs->newest.first) {
+            gs_audit_packs_forget(packs); /* otherwise the next write would bring the names back */
+        }
+        if (has_changed) {
+            result = copy.bytes.length > 0 ? write_row(packs, &copy) : run(packs->statements[DROP], &end, 1);
+        }
+        result = result == SQLITE_ROW ? SQLITE_OK : result;
+        gs_buffer_close(&copy.bytes);
+    }
+    return result == SQLITE_DONE ? SQLITE_OK : result;
+}
+
 /* --- queries --- */
 
 static bool starts_with(struct gs_slice text, struct gs_slice prefix) {

@@ -41,6 +41,10 @@ void gs_audit_packs_forget(struct gs_audit_packs *packs);
  * other packs may have such entries. */
 int gs_audit_packs_trim(struct gs_audit_packs *packs, int64_t before_ms, bool *ret_more);
 
+/* Blanks erased subjects (erasure.h) in the packs of a block, within a transaction. A malformed pack then ends at its
+ * last readable entry, and sets `*ret_is_damaged`. */
+int gs_audit_packs_blank(struct gs_audit_packs *packs, struct gs_erased *erased, int64_t block, bool *ret_is_damaged);
+
 /* The entries of one pack that match a query, in ascending order. Zero it before its first use, and close its arena. */
 struct gs_audit_matches {
     struct gs_arena arena; /* holds the entries and their texts */

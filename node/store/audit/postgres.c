@@ -14,6 +14,7 @@
 
 #include <globalstate/codec.h>
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -56,6 +57,8 @@ struct layout {
     "number, (extract(epoch FROM time) * 1000)::bigint, (extract(epoch FROM last) * 1000)::bigint, kind, subject, " \
     "address, action, target, status, code, request_id, count"
 #define FIND_PLAYER "SELECT subject FROM audit_players WHERE id = decode($1::text, 'hex')"
+#define FIND_TEXTS "SELECT audit_texts($1::text, $2::text)"
+#define BLANK "SELECT audit_blank($1::bigint = 1, $2::text, $3::text, $4::bigint, $5::bigint)"
 #define SET_COVERAGE "UPDATE audit_coverage SET clock = $1::bigint, spans = $2::bytea"
 /* The ranges of targets that a query reads: those with the prefix $6, or else the path $10 with what is below it. Only
  * entries from before release 0.4 have an encoded colon, so all that begin like the path are read. */
@@ -85,6 +88,8 @@ static const struct gs_pg_statement plain_statements[] = {
      0},
     {"find_player", FIND_PLAYER, 0},
     {"set_coverage", SET_COVERAGE, 0},
+    {"find_texts", FIND_TEXTS, 0},
+    {"blank", BLANK, 0},
     {"trim", "SELECT audit_expire($1::bigint, $2::bigint, $3::bigint)", 0},
     {NULL, NULL, 0},
 };
@@ -108,6 +113,8 @@ static const struct gs_pg_statement compact_statements[] = {
      0},
     {"find_player", FIND_PLAYER, 0},
     {"set_coverage", SET_COVERAGE, 0},
+    {"find_texts", FIND_TEXTS, 0},
+    {"blank", BLANK, 0},
     {"trim", "SELECT audit_trim($1::bigint)::int::bigint", 0},
     {"fold", "SELECT coalesce(audit_fold($1::bigint), -1)", 0},
     {NULL, NULL, 0},
@@ -531,6 +538,60 @@ static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query 
     return error;
 }
 
+/* Does a step if `text`, a subject or a path, names an erased subject. Leaves `at.number` at 0 once it is gone. */
+static int blank_text(struct postgres_engine *engine, struct gs_audit_erasure *job, struct gs_slice text) {
+    const bool is_path = job->at.index == job->count;
+    struct gs_audit_entry entry = {.subject = is_path ? (struct gs_slice){0} : text,
+                                   .target = is_path ? text : (struct gs_slice){0}};
+    char target[GS_AUDIT_TARGET_SIZE];
+    const struct gs_actor_id id = gs_actor_id(entry.subject);
+    if ((!is_path && memcmp(&id, &job->subjects[job->at.index].id, sizeof id) != 0) ||
+        !gs_audit_entry_blank(job->erased, &entry, target)) {
+        job->at.number = 0;
+        return 0;
+    }
+    struct gs_pg_parameters parameters = {.count = 0};
+    PGresult *result = NULL;
+    gs_pg_add_number(&parameters, is_path);
+    add_text(&parameters, text);
+    add_text(&parameters, is_path ? entry.target : entry.subject);
+    gs_pg_add_number(&parameters, is_path ? LAST_MS : gs_hlc_ms(job->subjects[job->at.index].cutoff));
+    gs_pg_add_number(&parameters, (uint64_t)job->at.number);
+    gs_audit_writer_end_name(&engine->writer, is_path, text);
+    const int error = gs_pg_link_run(&engine->link, "blank", &parameters, &result);
+    job->at.number = error == 0 ? (int64_t)gs_pg_number(result, 0, 0) : job->at.number;
+    PQclear(result);
+    return error != 0 ? GS_ESTORE : 1;
+}
+
+/* Goes through the texts that may name each subject, and then through the paths. `at.text` is the last one that is
+ * done. */
+static int blank(struct gs_audit_engine *base, struct gs_audit_erasure *job) {
+    struct postgres_engine *engine = engine_of(base);
+    struct gs_audit_erasure_place *at = &job->at;
+    struct gs_pg_parameters parameters = {.count = 0};
+    PGresult *texts = NULL;
+    add_text(&parameters,
+             at->index < job->count ? gs_actor_id_text(&job->subjects[at->index].id) : (struct gs_slice){0});
+    gs_pg_add_bytes(&parameters, at->text, strlen(at->text));
+    if (connect(engine) != 0 || gs_pg_link_run(&engine->link, "find_texts", &parameters, &texts) != 0) {
+        return GS_ESTORE;
+    }
+    int result = 0;
+    for (int i = 0; result == 0 && i < PQntuples(texts); i++) {
+        const struct gs_slice text = column(texts, i, 0);
+        result = blank_text(engine, job, text);
+        if (result >= 0 && at->number == 0) {
+            (void)snprintf(at->text, sizeof at->text, "%.*s", (int)text.length, (const char *)text.bytes);
+        }
+    }
+    if (PQntuples(texts) == 0) {
+        *at = (struct gs_audit_erasure_place){.index = at->index + 1};
+    }
+    PQclear(texts);
+    return result < 0 ? result : at->index <= job->count;
+}
+
 static void close_engine(struct gs_audit_engine *base) {
     struct postgres_engine *engine = engine_of(base);
     gs_pg_link_close(&engine->link);
@@ -544,6 +605,7 @@ static const struct gs_audit_engine_methods methods = {.local = false,
                                                        .write = write_rows,
                                                        .read_coverage = read_coverage,
                                                        .trim = trim,
+                                                       .blank = blank,
                                                        .query = query_rows,
                                                        .tend = tend,
                                                        .close = close_engine};

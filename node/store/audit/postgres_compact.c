@@ -100,7 +100,11 @@ static struct name *begin_name(struct gs_audit_writer *writer, struct name *name
     }
     name->number = number;
     name->day = day;
-    name->uses_left = NAME_USES;
+    /* An erasure gives such a text to single entries, which must not lie within a run. */
+    static const char path[] = GS_AUDIT_SUBJECTS GS_ERASED_ACTOR;
+    const bool is_blank = gs_slice_is(text, GS_ERASED_ACTOR) ||
+                          (text.length >= strlen(path) && memcmp(text.bytes, path, strlen(path)) == 0);
+    name->uses_left = is_blank ? 1 : NAME_USES;
     return name;
 }
 
@@ -113,6 +117,13 @@ int gs_audit_writer_recall(struct gs_audit_writer *writer, bool is_path, struct 
     }
     name->uses_left = RECALLED_USES;
     return 0;
+}
+
+void gs_audit_writer_end_name(struct gs_audit_writer *writer, bool is_path, struct gs_slice text) {
+    struct name *name = (struct name *)gs_table_find(&writer->names[is_path], text);
+    if (name != NULL) {
+        name->uses_left = 0;
+    }
 }
 
 static const struct name *use_name(struct batch *batch, bool is_path, struct gs_slice text,

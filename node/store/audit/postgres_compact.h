@@ -29,6 +29,9 @@ int gs_audit_writer_write(struct gs_audit_writer *writer, struct gs_pg_link *lin
 int gs_audit_writer_recall(struct gs_audit_writer *writer, bool is_path, struct gs_slice text, struct gs_slice address,
                            uint64_t number, uint64_t due_ms);
 
+/* Makes the next entry with this text begin a new name, because an erasure may delete the current one. */
+void gs_audit_writer_end_name(struct gs_audit_writer *writer, bool is_path, struct gs_slice text);
+
 /* Frees everything. The writer stays usable. */
 void gs_audit_writer_forget(struct gs_audit_writer *writer);
 /* Forgets the texts if retention may remove some of them, because it removes the entries before `before_ms`. */

@@ -6,6 +6,7 @@
 #include "node/store/audit/engine.h"
 #include "node/store/audit/pack_table.h"
 #include "node/store/audit/subjects.h"
+#include "node/store/sqlite/impl.h"
 
 #include <limits.h>
 #include <sqlite3.h>
@@ -15,6 +16,8 @@
 
 enum {
     TRIM_ROWS = 10000,
+    BLANK_BLOCKS = 8,
+    CLEAN_PAGES = 256,
     HINTS = 1 << 16,
     PLAYER_BLOCKS_MAX = 128 /* the blocks that one search by player id reads, since it hashes each subject */
 };
@@ -34,7 +37,18 @@ static const char *const schema =
     "INSERT OR IGNORE INTO audit_coverage VALUES "
     "(1, CAST(round((julianday() - 2440587.5) * 86400000) AS INTEGER) << 16, NULL);";
 
-enum { BEGIN_READ, BEGIN_WRITE, COMMIT, FIND_SUM, ADD_TO_SUM, INSERT_SUM, READ_COVERAGE, SET_COVERAGE, STATEMENTS };
+enum {
+    BEGIN_READ,
+    BEGIN_WRITE,
+    COMMIT,
+    FIND_SUM,
+    ADD_TO_SUM,
+    INSERT_SUM,
+    READ_COVERAGE,
+    SET_COVERAGE,
+    BLANK,
+    STATEMENTS
+};
 
 #define SAME_SUM "minute = ?1 AND subject = ?2 AND kind = ?3 AND action = ?4 AND status = ?5 AND code = ?6"
 
@@ -48,6 +62,10 @@ static const char *const texts[STATEMENTS] = {
                    "time, target, request_id) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, '', '')",
     [READ_COVERAGE] = "SELECT clock, spans FROM audit_coverage",
     [SET_COVERAGE] = "UPDATE audit_coverage SET clock = ?1, spans = ?2",
+    /* The sums of two subjects must not get the same key. */
+    [BLANK] = "UPDATE audit_log SET (subject, address, target, minute) = (blanked(0, time, subject, address, target), "
+              "blanked(1, time, subject, address, target), blanked(2, time, subject, address, target), NULL) "
+              "WHERE number >= ?1 AND number < ?2 AND blanked(0, time, subject, address, target) IS NOT NULL",
 };
 
 struct sqlite_engine {
@@ -57,8 +75,9 @@ struct sqlite_engine {
     struct gs_audit_blocks blocks;
     struct gs_audit_packs packs;
     struct gs_audit_subjects subjects;
-    int64_t last_number; /* the greatest number that an entry has had */
-    int64_t inherited;   /* the same, when the log was opened */
+    struct gs_erased *erased; /* during `blank` */
+    int64_t last_number;      /* the greatest number that an entry has had */
+    int64_t inherited;        /* the same, when the log was opened */
     /* The probable number of each recent sum, by the hash of its key. ADD_TO_SUM verifies it. */
     int64_t hints[HINTS];
 };
@@ -384,6 +403,105 @@ static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query 
     return error;
 }
 
+/* The SQL function blanked(n, time, subject, address, target) returns the new value of one of the last three, or NULL
+ * if the entry names no erased subject. */
+static void blanked(sqlite3_context *context, int count, sqlite3_value **values) {
+    const struct sqlite_engine *engine = sqlite3_user_data(context);
+    struct gs_audit_entry entry = {.time_ms = (uint64_t)sqlite3_value_int64(values[1]),
+                                   .subject = value_of(values[2]),
+                                   .address = value_of(values[3]),
+                                   .target = value_of(values[4])};
+    char target[GS_AUDIT_TARGET_SIZE];
+    (void)count;
+    if (gs_audit_entry_blank(engine->erased, &entry, target)) {
+        const int n = sqlite3_value_int(values[0]);
+        const struct gs_slice text = n == 0 ? entry.subject : n == 1 ? entry.address : entry.target;
+        sqlite3_result_text(context, text.length > 0 ? (const char *)text.bytes : "", (int)text.length,
+                            SQLITE_TRANSIENT);
+    }
+}
+
+static int blank_block(struct sqlite_engine *engine, int64_t block) {
+    (void)sqlite3_bind_int64(engine->statements[BLANK], 1, block * GS_AUDIT_BLOCK); /* a failure shows at the step */
+    (void)sqlite3_bind_int64(engine->statements[BLANK], 2, (block + 1) * GS_AUDIT_BLOCK);
+    int result = run(engine, BEGIN_WRITE);
+    result = result == SQLITE_OK ? run(engine, BLANK) : result;
+    result = result == SQLITE_OK ? gs_audit_packs_blank(&engine->packs, engine->erased, block, &engine->base.is_damaged)
+                                 : result;
+    result = end_transaction(engine, result);
+    return result == SQLITE_OK ? 0 : result == SQLITE_BUSY ? GS_EBUSY : GS_EIO;
+}
+
+static int read_pragma(sqlite3 *db, const char *sql) {
+    sqlite3_stmt *statement = NULL;
+    const bool has_row =
+        sqlite3_prepare_v2(db, sql, -1, &statement, NULL) == SQLITE_OK && sqlite3_step(statement) == SQLITE_ROW;
+    const int number = has_row ? sqlite3_column_int(statement, 0) : 0;
+    (void)sqlite3_finalize(statement); /* repeats the error of the step */
+    return number;
+}
+
+/* Earlier releases left copies of moved rows in the unused space of pages, which the VFS zeros when a page is written.
+ * Each page is therefore written once more. `user_version` counts them, and is -1 after the last one. */
+static int clean_pages(struct sqlite_engine *engine, int done) {
+    const int size = read_pragma(engine->db, "PRAGMA page_size");
+    uint8_t *page = malloc((size_t)size);
+    sqlite3_file *file = NULL;
+    sqlite3_int64 length = 0;
+    char sql[64];
+    int result = sqlite3_file_control(engine->db, "main", SQLITE_FCNTL_FILE_POINTER, (void *)&file);
+    const bool has_file = result == SQLITE_OK && file->pMethods != NULL && size > 0;
+    result = has_file ? file->pMethods->xFileSize(file, &length) : result;
+    sqlite3_int64 at = (sqlite3_int64)done * size;
+    for (int i = 0; result == SQLITE_OK && i < CLEAN_PAGES && at + size <= length; i++, at += size) {
+        result = file->pMethods->xRead(file, page, size, at);
+        result = result == SQLITE_OK ? file->pMethods->xWrite(file, page, size, at) : result;
+    }
+    free(page);
+    result = result == SQLITE_OK && has_file ? file->pMethods->xSync(file, SQLITE_SYNC_NORMAL) : result;
+    sqlite3_snprintf(sizeof sql, sql, "PRAGMA user_version = %d", at + size > length ? -1 : done + CLEAN_PAGES);
+    result = result == SQLITE_OK ? sqlite3_exec(engine->db, sql, NULL, NULL, NULL) : result;
+    return result == SQLITE_OK ? 1 : GS_EIO;
+}
+
+/* The WAL and the cache have the pages as they were. */
+static int scrub(struct sqlite_engine *engine) {
+    const int done = read_pragma(engine->db, "PRAGMA user_version");
+    if (done >= 0) {
+        return clean_pages(engine, done);
+    }
+    const int result = sqlite3_wal_checkpoint_v2(engine->db, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+    (void)sqlite3_db_release_memory(engine->db); /* always SQLITE_OK */
+    return result == SQLITE_BUSY ? GS_EBUSY : error_of(&engine->base, result);
+}
+
+/* Visits the blocks of each player, and then those with paths below /subjects/. The indexes find another subject only
+ * by its name, which is unknown, so one scan of all blocks then replaces the rest. `at.number` is the last block
+ * plus 1. */
+static int blank(struct gs_audit_engine *base, struct gs_audit_erasure *job) {
+    struct sqlite_engine *engine = engine_of(base);
+    struct gs_audit_erasure_place *at = &job->at;
+    int error = 0;
+    engine->erased = job->erased;
+    for (int i = 0; error == 0 && i < BLANK_BLOCKS && at->index <= job->count; i++) {
+        struct gs_audit_query query = {.kind = -1, .until_ms = UINT64_MAX};
+        char name[GS_ACTOR_NAME_BY_ID_LENGTH];
+        if (at->index == job->count) {
+            query.target = gs_slice_make(GS_AUDIT_SUBJECTS, strlen(GS_AUDIT_SUBJECTS));
+        } else if (gs_is_player_id(gs_actor_id_text(&job->subjects[at->index].id))) {
+            query.subject = gs_actor_name_by_id(gs_actor_id_text(&job->subjects[at->index].id), name);
+        }
+        int64_t block = at->number > 0 ? at->number - 2 : engine->last_number / GS_AUDIT_BLOCK;
+        error = block >= 0 ? find_block(engine, &query, &block) : 0;
+        error = error == 0 && block >= 0 ? blank_block(engine, block) : error;
+        if (error == 0) {
+            at->number = block + 1;
+            at->index = block >= 0 ? at->index : query.subject.length > 0 ? at->index + 1 : job->count + 1;
+        }
+    }
+    return error != 0 ? error : at->index <= job->count ? 1 : scrub(engine);
+}
+
 static void close_engine(struct gs_audit_engine *base) {
     struct sqlite_engine *engine = engine_of(base);
     gs_audit_blocks_close(&engine->blocks);
@@ -400,6 +518,7 @@ static const struct gs_audit_engine_methods methods = {.local = true,
                                                        .write = write_rows,
                                                        .read_coverage = read_coverage,
                                                        .trim = trim,
+                                                       .blank = blank,
                                                        .query = query_rows,
                                                        .tend = tend,
                                                        .close = close_engine};
@@ -417,15 +536,20 @@ static int read_last_number(struct sqlite_engine *engine) {
 
 static int open_database(struct sqlite_engine *engine, const char *path, struct gs_problem *problem) {
     int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
-    int result = sqlite3_open_v2(path != NULL ? path : ":memory:", &engine->db, flags, NULL);
+    int result = sqlite3_open_v2(path != NULL ? path : ":memory:", &engine->db, flags, gs_sqlite_buffering_vfs());
     if (result == SQLITE_OK) {
-        result = sqlite3_exec(engine->db, "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL", NULL, NULL, NULL);
+        result = sqlite3_exec(engine->db,
+                              "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA secure_delete = ON", NULL,
+                              NULL, NULL);
     }
     if (result == SQLITE_OK) {
         result = sqlite3_exec(engine->db, schema, NULL, NULL, NULL);
     }
     if (result == SQLITE_OK) {
         result = sqlite3_create_function(engine->db, "has_name", 2, SQLITE_UTF8, NULL, has_name, NULL, NULL);
+    }
+    if (result == SQLITE_OK) {
+        result = sqlite3_create_function(engine->db, "blanked", 5, SQLITE_UTF8, engine, blanked, NULL, NULL);
     }
     for (int i = 0; i < STATEMENTS && result == SQLITE_OK; i++) {
         result = sqlite3_prepare_v3(engine->db, texts[i], -1, SQLITE_PREPARE_PERSISTENT, &engine->statements[i], NULL);
@@ -451,12 +575,16 @@ int gs_audit_sqlite_open(const char *url, const char *directory, struct gs_audit
     if (length < 0 || (size_t)length >= sizeof path) {
         return gs_problem_set(problem, GS_EINVAL, NULL, "the path of the audit log is too long");
     }
+    return gs_audit_sqlite_open_file(directory != NULL ? path : NULL, ret_engine, problem);
+}
+
+int gs_audit_sqlite_open_file(const char *path, struct gs_audit_engine **ret_engine, struct gs_problem *problem) {
     struct sqlite_engine *engine = calloc(1, sizeof *engine);
     if (engine == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
     }
     engine->base.methods = &methods;
-    int error = open_database(engine, directory != NULL ? path : NULL, problem);
+    int error = open_database(engine, path, problem);
     if (error != 0) {
         close_engine(&engine->base);
         return error;

@@ -1,23 +1,8 @@
 #include "node/store/log/rewrite.h"
 
-#include <string.h>
-
 void gs_store_rewrite_add(struct gs_buffer *rewrites, uint64_t position, struct gs_slice record) {
     gs_write_uint(rewrites, position);
     gs_write_bin(rewrites, record.bytes, record.length);
-}
-
-void gs_store_rewrite_take(struct gs_buffer *rewrites, struct gs_buffer *out) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, rewrites->bytes, rewrites->length);
-    for (int i = 0; i < GS_REWRITES_AT_ONCE && reader.at < reader.end; i++) {
-        const uint64_t position = gs_read_uint(&reader);
-        gs_store_rewrite_add(out, position, gs_read_bin(&reader, SIZE_MAX));
-    }
-    if (rewrites->length > 0) {
-        rewrites->length = (size_t)(reader.end - reader.at);
-        memmove(rewrites->bytes, reader.at, rewrites->length);
-    }
 }
 
 int gs_store_rewrite_all(struct gs_store *store, struct gs_slice rewrites) {

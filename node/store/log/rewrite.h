@@ -9,8 +9,6 @@ enum { GS_REWRITES_AT_ONCE = 4 };
 
 /* Appends a replacement record to the list. The buffer records any failure. */
 void gs_store_rewrite_add(struct gs_buffer *rewrites, uint64_t position, struct gs_slice record);
-/* Moves the first GS_REWRITES_AT_ONCE replacements of a list, or all, to `out`. */
-void gs_store_rewrite_take(struct gs_buffer *rewrites, struct gs_buffer *out);
 /* Replaces log records with their new versions in the list `rewrites`. Stops at the first error: GS_EFORMAT for a
  * malformed list, or a store error. */
 int gs_store_rewrite_all(struct gs_store *store, struct gs_slice rewrites);

@@ -283,6 +283,7 @@ static int put_event(struct gs_pg_slice *slice, const struct change *change, uin
                               .entry = change->entry,
                               .vector = vector};
     const struct gs_event_change *what = &row.event->changes[index];
+    row.actor = gs_erased_show_actor(slice->projector->erased, row.event->actor, row.event->clock);
     struct gs_unindexed *entry =
         gs_arena_copy(&slice->names, &(struct gs_unindexed){.entry = row.entry}, sizeof *entry);
     int error = entry != NULL ? origin(slice, &slice->head->origin, &row.origin) : GS_ENOMEM;

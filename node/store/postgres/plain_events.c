@@ -44,7 +44,7 @@ static int put(struct gs_pg_slice *slice, const struct gs_pg_event *event) {
     gs_pg_put_text(rows, what->aggregate_id);
     gs_pg_put_int8(rows, event->entry.version);
     gs_pg_put_text(rows, event->event->event_type);
-    gs_pg_put_text(rows, event->event->actor);
+    gs_pg_put_text(rows, event->actor);
     gs_pg_put_int8(rows, event->entry.clock);
     put_vector(rows, event->vector);
     for (int i = 0; i < GS_PG_EVENT_PARTS; i++) {

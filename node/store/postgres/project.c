@@ -81,6 +81,9 @@ static void forget(struct gs_pg_projector *projector) {
     gs_pg_forget_aggregates(projector);
     free(projector->publishing);
     projector->publishing = NULL;
+    gs_erased_free(projector->erased);
+    projector->erased = NULL;
+    projector->last_erasure = 0;
     if (gs_pg_event_format(projector)->forget != NULL) {
         gs_pg_event_format(projector)->forget(projector);
     }
@@ -371,6 +374,7 @@ static int write_slice(struct gs_pg_slice *slice, const struct rows *rows, uint6
     int error = gs_pg_link_command(&projector->link, "BEGIN; SET LOCAL synchronous_commit = off");
     error = error != 0 ? error : move_position(projector, last->position, last);
     error = error != 0 ? error : gs_pg_event_format(projector)->begin(projector);
+    error = error != 0 ? error : gs_pg_follow_erasures(projector);
     error = error != 0 ? error : know_aggregates(slice, rows);
     if (error == 0 && rows->result != NULL) { /* A new commit for an erased aggregate repeats the removal. */
         error = know_erasures(slice, rows);

@@ -50,12 +50,16 @@ struct gs_pg_projector {
     struct gs_table aggregates;             /* recently changed ones, as they are stored: see gs_pg_know_aggregate */
     struct gs_pg_labels *labels;            /* owned by the compact format, or NULL */
     struct gs_publishing_cache *publishing; /* owned, or NULL */
+    struct gs_erased *erased;               /* the subjects of the table erased_subjects; owned, or NULL */
+    uint64_t last_erasure;                  /* the number of the last one */
     atomic_bool needs_tidying;              /* another thread sets this after retention has removed events */
 };
 
 /* One slice. GS_ESTORE (not done; the trouble is in the link), GS_ECORRUPT (a record), GS_ENOMEM. `ret_more`: there is
  * more to do. The records come from `feed`, unless it is NULL or lacks the next one. */
 int gs_pg_project(struct gs_pg_projector *projector, const char *url, struct gs_commit_feed *feed, bool *ret_more);
+/* Adds the new rows of erased_subjects to `erased`. Call it after the records of a slice were read. */
+int gs_pg_follow_erasures(struct gs_pg_projector *projector);
 /* Connects, unless there is a connection. Errors as gs_pg_link_open and gs_pg_link_command. */
 int gs_pg_projector_connect(struct gs_pg_projector *projector, const char *url);
 void gs_pg_projector_close(struct gs_pg_projector *projector);
@@ -90,7 +94,8 @@ struct gs_pg_slice {
 /* One row of event_store. Everything is borrowed. */
 struct gs_pg_event {
     const struct gs_event *event;
-    uint32_t change; /* the index among the event's changes */
+    struct gs_slice actor; /* that of the event, unless it is erased */
+    uint32_t change;       /* the index among the event's changes */
     uint32_t origin;
     int month; /* gs_pg_month_of */
     uint64_t aggregate;

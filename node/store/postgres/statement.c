@@ -78,6 +78,14 @@ const struct gs_pg_statement gs_pg_plain_statements[] = {
      "END, ops = CASE WHEN p[6] = 0 THEN ops ELSE '[]' END FROM found f WHERE e.at = f.at AND "
      "e.aggregate = f.aggregate AND e.version = f.version",
      GS_PG_WRITER},
+    {"hide_actors",
+     "WITH added AS (INSERT INTO erased_subjects SELECT (SELECT coalesce(max(number), 0) FROM erased_subjects) + "
+     "row_number() OVER (), * FROM json_to_recordset(('[' || $1::text || ']')::json) AS given (id text, cutoff bigint) "
+     "ON CONFLICT (id, cutoff) DO NOTHING) SELECT",
+     GS_PG_WRITER},
+    {"blank_actors", "SELECT WHERE blank_actors(('[' || $1::text || ']')::json)", GS_PG_WRITER},
+    {"erased_subjects", "SELECT number, id, cutoff FROM erased_subjects WHERE number > $1::bigint ORDER BY number",
+     GS_PG_PROJECTOR},
     {"drop_older",
      "WITH states AS (DELETE FROM aggregate_states WHERE type = $1::text AND id = $2::text AND version = ANY (ARRAY "
      "(SELECT version FROM aggregate_states WHERE type = $1::text AND id = $2::text AND version < $3::bigint ORDER BY "

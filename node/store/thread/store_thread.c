@@ -34,7 +34,7 @@ enum {
     WATCH_MS = 500 /* how often somebody looks after the store while nothing is to be done */
 };
 
-enum job_type { JOB_APPEND, JOB_NOTES, JOB_READ, JOB_KEEP, JOB_REWRITE, JOB_TRUNCATE, JOB_CALL };
+enum job_type { JOB_APPEND, JOB_NOTES, JOB_READ, JOB_KEEP, JOB_TRUNCATE, JOB_CALL };
 
 struct job {
     struct job *next;
@@ -51,7 +51,6 @@ struct job {
     struct gs_vector have;
     size_t bytes_max;
     bool more;
-    int (*rewrite)(struct gs_store *store, struct gs_slice argument);
     bool is_step;                     /* a call that counts as stalled if it waits too long */
     struct gs_background *background; /* whose step this is, or NULL */
     int (*call)(struct gs_store *store, void *context);
@@ -315,7 +314,7 @@ static int keep(struct gs_store_thread *thread, struct gs_keep *keep) {
 /* On the store's thread. A read that nobody will receive is skipped; appends were promised. */
 static void perform(struct gs_store_thread *thread, struct job *job, bool stopping) {
     struct gs_store *store = thread->store;
-    if (job->type == JOB_REWRITE || job->type == JOB_CALL) { /* these may change any record */
+    if (job->type == JOB_CALL) { /* it may change any record */
         gs_commit_feed_forget(store->feed, UINT64_MAX);
     }
     if (job->type == JOB_APPEND || job->type == JOB_NOTES) {
@@ -324,11 +323,6 @@ static void perform(struct gs_store_thread *thread, struct job *job, bool stoppi
         job->error = GS_ESHUTDOWN; /* in the second case, the job may rely on the lost notes */
     } else if (job->type == JOB_KEEP) {
         job->error = keep(thread, job->keep);
-    } else if (job->type == JOB_REWRITE) {
-        job->error = job->rewrite(store, gs_slice_make(job->records.bytes, job->records.length));
-        if (job->error == GS_ESTORE) {
-            set_reason(thread);
-        }
     } else if (job->type == JOB_TRUNCATE) {
         GS_FAILPOINT("truncate.before");
         job->error = store->methods->truncate(store, job->truncation, &job->truncated);
@@ -514,8 +508,6 @@ static void deliver(struct gs_store_thread *thread, const struct job *job) {
         callbacks->appended(callbacks->context, job->tag, job->error);
     } else if (job->type == JOB_KEEP) {
         callbacks->kept(callbacks->context, job->error);
-    } else if (job->type == JOB_REWRITE) {
-        callbacks->rewritten(callbacks->context, job->tag, job->error);
     } else if (job->type == JOB_TRUNCATE) {
         callbacks->truncated(callbacks->context, job->error, &job->truncated, job->reason);
     } else if (job->type == JOB_CALL) {
@@ -772,21 +764,6 @@ void gs_store_thread_keep(struct gs_store_thread *thread, struct gs_keep *keep) 
     }
     job->keep = keep;
     submit(thread, job);
-}
-
-int gs_store_thread_rewrite(struct gs_store_thread *thread, uint64_t tag,
-                            int (*rewrite)(struct gs_store *store, struct gs_slice argument),
-                            struct gs_buffer *argument) {
-    struct job *job;
-    int error = argument->failed != 0 ? argument->failed : make_job(thread, JOB_REWRITE, tag, &job);
-    if (error != 0) {
-        return error;
-    }
-    job->records = *argument;
-    job->rewrite = rewrite;
-    *argument = (struct gs_buffer){.memory = argument->memory};
-    submit(thread, job);
-    return 0;
 }
 
 void gs_store_thread_truncate(struct gs_store_thread *thread, struct gs_truncation *truncation) {

@@ -38,8 +38,6 @@ struct gs_store_callbacks {
     /* `reason` says why it failed, one line. */
     void (*truncated)(void *context, int error, const struct gs_truncated *result, const char *reason);
     void (*log_read)(void *context, uint64_t tag, int error, struct gs_slice records, uint32_t count, bool more);
-    /* May be NULL, if nothing is ever rewritten. */
-    void (*rewritten)(void *context, uint64_t tag, int error);
     /* An append found the store away, the breaker opened, or an append succeeded after that. `open`: new writes are
      * better refused than kept waiting. `reason` is one line. May be NULL. */
     void (*away)(void *context, bool away, bool open, const char *reason);
@@ -65,10 +63,6 @@ int gs_store_thread_read(struct gs_store_thread *thread, uint64_t tag, struct gs
 /* Takes `keep`; what becomes of it is told by `kept`; if it cannot be handed over, it is freed and nothing is told. */
 void gs_store_thread_keep(struct gs_store_thread *thread, struct gs_keep *keep);
 
-/* Runs `rewrite` on the store's thread, and takes the contents of `argument`. Errors as append's. */
-int gs_store_thread_rewrite(struct gs_store_thread *thread, uint64_t tag,
-                            int (*rewrite)(struct gs_store *store, struct gs_slice argument),
-                            struct gs_buffer *argument);
 /* Takes `truncation`; what becomes of it is told by `truncated`; if it cannot be handed over, it is freed and nothing
  * is told. */
 void gs_store_thread_truncate(struct gs_store_thread *thread, struct gs_truncation *truncation);

@@ -88,10 +88,10 @@ class OnSqlite(unittest.TestCase):
 
     def test_export_has_it_and_erasure_leaves_it(self):
         self.node.call("PATCH", "/state/player/ada", {**GAIN, "data": {"name": "Ada"}}, because(TEXT), token("support"))
-        self.command("erase", "--actor", "support")
         lines = [json.loads(line) for line in self.command("export", "--subject", "support").splitlines()]
-        self.assertEqual([line["event"]["dataErased"] for line in lines if "event" in line], [True])
         self.assertEqual([line["audit"]["reason"] for line in lines if "audit" in line], [TEXT])
+        self.command("erase", "--actor", "support")
+        self.assertEqual([(e["subject"], e["reason"]) for e in self.entries("kind=write")], [("(erased)", TEXT)])
         self.assertNotIn("Zo", self.node.log())
 
     def test_only_writers_cause_entries_without_limit(self):

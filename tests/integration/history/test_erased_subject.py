@@ -84,7 +84,7 @@ class Regions(unittest.TestCase):
         succeed(erase(self.eu, "moderator", {"hideActor": True}))
         self.us.start()
         self.cluster.wait_converged()
-        self.us.stop()  # before the removal begins
+        self.us.stop()
         self.us.start()
         wait_for("the removal", lambda: events()[0].get("dataErased"), 60)
         self.assertEqual([event.get("data") for event in events()], [{}, {"by": "tester"}])
@@ -259,14 +259,14 @@ class OneRegion(unittest.TestCase):
             self.node.start()
             self.assertEqual(actors(self.node, "start"), ["tester", HIDDEN])
 
-    def test_other_subjects_are_hidden_only_on_request(self):
-        patch(self.node, "room/staff", SAY, bearer=token("moderator"))
-        self.assertIn("still show this actor", self.command("moderator"))
-        self.assertEqual(actors(self.node, "staff"), ["moderator"])
-        self.command("moderator", "--hide-actor")
-        self.assertEqual(actors(self.node, "staff"), [HIDDEN])
-        for subject, value in (("tester", True), ("moderator", "yes")):
-            self.assertEqual(erase(self.node, subject, {"hideActor": value}).json["field"], "/hideActor")
+    def test_other_subjects_are_hidden_too(self):
+        for name, *flags in (("moderator",), ("helper", "--hide-actor")):
+            patch(self.node, "room/" + name, SAY, bearer=token(name))
+            self.command(name, *flags)
+            self.assertEqual(actors(self.node, name), [HIDDEN])
+        for value in (False, "yes"):
+            self.assertEqual(erase(self.node, "moderator", {"hideActor": value}).json["field"], "/hideActor")
+        self.assertEqual(erase(self.node, "tester").json["field"], "subject")
 
 
 if __name__ == "__main__":

@@ -256,7 +256,6 @@ class NewMachine(Case):
         for subject in ("player:ada", "player:" + player_id("ada")):
             assert_reads_little(lambda: self.assertEqual(self.export(subject), events))
         self.assertLess(self.records_read("[0-9a-f]+", erase_everywhere), self.RECORDS / 2)
-        assert_reads_little(lambda: self.call("POST", "/subjects/player:ada/erase", {"hideActor": False}))
         self.assertEqual([log_contains(self.server, self.database, name + MAIL) for name in ("ada", "bob")],
                          [False, True])
 
@@ -272,12 +271,8 @@ class NewMachine(Case):
         self.assertEqual(self.export("player:ada"), events)
         with self.server.transaction("LOCK log_subjects", self.database):
             self.assertEqual(self.export("player:ada"), events)
-        # The request skips the whole log, as if another region had received it.
-        self.sql("ALTER FUNCTION next_of_subject RENAME TO kept; CREATE FUNCTION next_of_subject(bigint, bigint) "
-                 "RETURNS bigint LANGUAGE sql AS $$ SELECT CASE WHEN current_setting('transaction_read_only')::boolean "
-                 "THEN 1000000 ELSE kept($1, $2) END $$")
-        self.assertEqual(self.call("POST", "/subjects/player:ada/erase", {})["erased"], 0)
-        wait_for("the pass", lambda: not log_contains(self.server, self.database, "ada" + MAIL), 60)
+        self.assertEqual(self.call("POST", "/subjects/player:ada/erase", {})["erased"], 1)
+        self.assertFalse(log_contains(self.server, self.database, "ada" + MAIL))
         self.assertTrue(log_contains(self.server, self.database, "bob" + MAIL))
 
 

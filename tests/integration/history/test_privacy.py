@@ -132,19 +132,20 @@ class Privacy(unittest.TestCase):
             ended.set()
             for writer in writers:
                 writer.join(30)
-        self.assertEqual([(r["events"], r["erased"]) for r in first], [(100, 100), (100, 100)])
+        self.assertEqual(([r["events"] for r in first], first[0]["erased"]), ([100, 100], 100))
         self.assertEqual([(r["events"], r["erased"], r["records"]) for r in again], [(100, 0, 0)] * 2)
         self.assertFalse(self.has_secret(EU) or self.has_secret(US))
         self.cluster.wait_converged()
         for node in self.cluster:
-            events = self.pages(node.region, PATH, 500)[1]
+            self.assertEqual(self.pages(node.region, PATH, 500)[1], [])
+            events = self.pages(node.region, "/subjects/(erased)", 500)[1]
             self.assertEqual([(e["data"], e["dataErased"], e["signature"]) for e in events],
                              [({}, True, "valid")] * 100)
             kept = self.pages(node.region, "/subjects/bob", 500)[1]
             self.assertEqual(len(kept), sum(numbers.values()))
             self.assertTrue(all(e["data"] == {"note": "kept 0"} and e["signature"] == "valid" for e in kept))
-            entries = node.call("GET", "/audit?kind=admin&target=/subjects/ada").json["entries"]
-            self.assertIn(("tester", "POST /subjects/{}/erase", PATH + "/erase"),
+            entries = node.call("GET", "/audit?kind=admin&target=/subjects/").json["entries"]
+            self.assertIn(("tester", "POST /subjects/{}/erase", "/subjects/(erased)/erase"),
                           [(entry["subject"], entry["action"], entry["target"]) for entry in entries])
         # The log is whole, and starts as it is.
         node = self.cluster[EU]
@@ -155,26 +156,17 @@ class Privacy(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         node.start()
         self.assertEqual(node.states("player"), before)
-        us = self.cluster[US]
-        self.assertEqual(us.stop(), 0)
-        self.write(EU, ADA, SECRET)
-        us.start()
-        self.cluster.wait_converged()
-        self.assertEqual(us.stop(), 0)
-        done = self.cluster.run("erase", "--store", us.extra["DATABASE_URL"], "--actor", ADA, "--json")
-        self.assertEqual(json.loads(done.stdout), {"events": 101, "erased": 1, "records": 1}, done)
-        self.assertFalse(self.has_secret(US))
-        us.start()
         self.cluster.wait_linked()
 
     def test_refusals(self):
         node = self.cluster[EU]
-        for body in ({"cursor": 1}, {"cursor": "x"}, {"cursor": "0"}, {"actor": "x"}, []):
+        for body in ({"cursor": 1}, {"cursor": "x"}, {"cursor": "0"}, {"cursor": "9"}, {"actor": "x"}, []):
             self.assertEqual(node.call("POST", "/subjects/s/erase", body).status, 400, body)
         self.assertEqual(node.call("POST", "/subjects/s/erase", {}, bearer=token("x", "events:write")).status, 403)
+        self.assertEqual(node.call("POST", "/subjects/s/erase", {}).status, 200)
         answer = node.call("POST", "/subjects/s/erase", {"cursor": "999999999"}).json
         self.assertEqual((answer["events"], answer["next"]), (0, None))
-        for arguments in ((), ("--actor", "x"), ("--actor", "x", "--url", "http://u", "--store", "sqlite:x")):
+        for arguments in ((), ("--actor", "x"), ("--actor", "x", "--store", "sqlite:x")):
             self.assertEqual(self.cluster.run("erase", *arguments).returncode, 2)
         self.assertEqual(self.cluster.run("export").returncode, 2)
 

@@ -203,7 +203,7 @@ class Forks(unittest.TestCase):
         self.assertTrue(any(name.startswith("left-") and b"Lovelace" in content
                             for name, content in stored_notes(self.cluster[AP]).items()))
         self.assertTrue(self.cluster[AP].files_with(b"Babbage"))
-        wait_for("an erasure that keeps the actor", lambda: self.cluster[AP].call(
+        wait_for("the erasure of the subject", lambda: self.cluster[AP].call(
             "POST", "/subjects/mailer/erase", {}).json.get("next", "") is None, SECONDS)
         self.assertEqual(self.cluster[AP].files_with(b"Babbage"), [])
         wait_for("the erasure is accepted", lambda: self.cluster[US].call(

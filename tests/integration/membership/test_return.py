@@ -271,8 +271,8 @@ class Return(ReturnCase):
         assert_replicated("hero/ada", {"name": "Ada", "buildings": 1}, *self.cluster)
         self.assertEqual([timer["key"] for timer in succeed(self.eu.call("GET", "/timers")).json["items"]], ["roof"])
 
-        # One erasure preceded the return, one is only local, and one arrives from another region.
-        succeed(self.ap.call("POST", "/subjects/player:bob/erase", {"hideActor": False}))
+        # One erasure preceded the return, one is sent to this region, and one arrives from another region.
+        succeed(self.ap.call("POST", "/subjects/player:bob/erase", {}))
         succeed(self.eu.call("POST", "/subjects/player:eve/erase", {}))
         for mark in (b"MARK-cy", b"MARK-bob", b"MARK-eve"):
             wait_for(lambda mark=mark: self.ap.files_with(mark), lambda mark=mark: not self.ap.files_with(mark))

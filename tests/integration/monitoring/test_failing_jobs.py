@@ -91,9 +91,11 @@ class FailingJobs(unittest.TestCase):
         server = self.start_on_postgres()
         self.node.write("note/a", {"op": "set", "path": "/n", "value": 1}, data={"text": SECRET}, bearer=token("ada"))
         self.forbid(server, "UPDATE delta_log")
-        self.assertEqual(self.node.call("POST", "/subjects/ada/erase", {"hideActor": True}).status, 503)
-        self.assertIn("subject's data could not be removed: UPDATE of delta_log", self.node.log())
+        cursor = self.node.call("POST", "/subjects/ada/erase", {"hideActor": True}).json["next"]
         self.check_failing({"subject_erasure": "UPDATE of delta_log"})
+        answer = self.node.call("POST", "/subjects/ada/erase", {"cursor": cursor})
+        self.assertEqual(answer.status, 503)
+        self.assertIn("is delayed: UPDATE of delta_log", answer.json["detail"])
         server.query("DROP FUNCTION reject CASCADE")
         self.check_recovered()
 

@@ -42,6 +42,7 @@ TRUNCATE log_subjects;
 INSERT INTO log_subjects SELECT n, b, ARRAY(SELECT generate_series(0, 20) << 12)
 FROM generate_series(8, :last - 8, 8) AS n, generate_series(0, 15) AS b;
 INSERT INTO audit_players SELECT int8send(n), 'player:' || n FROM generate_series(1, :last) AS n;
+INSERT INTO erased_subjects SELECT n, n, n FROM generate_series(1, :last) AS n;
 INSERT INTO split_files SELECT n, 'notes', repeat('f', 100)::bytea FROM generate_series(1, :last) AS n;
 SELECT layout() = 'compact' AS is_compact \gset
 \if :is_compact
@@ -94,6 +95,9 @@ SAMPLES: dict[str, str | tuple[object, ...]] = {
     "update_aggregates": "ARRAY[:aggregate, :aggregate + 1], '{300,300}', :bytes",
     "counted_changes": ":players, '{1,1}', '{1,1}', '{0,0}'",
     "rewrite": "ARRAY[:place], '{a}', '{a}', '{bought/player/steam:105}', ARRAY[:ms, :place, :event, 0, 1, 1], :epoch",
+    "hide_actors": """'{"id":"pl_5","cutoff":5}'""", "erased_subjects": ":last",
+    "blank_actors": "json_build_object('ms', :ms, 'place', :place, 'index', :event, 'event_type', 'bought', "
+                    "'type', 'player', 'id', 'steam:105')::text",
     "cut": ":players, :last, '{1,1}'", "rewind_index": ":players, '{250,250}', :bytes",
     "renew_labels": "", "add_month": ":now / 1000 + 86400 * 40", "release_dropped_labels": "",
     "SELECT drop_empty_event_months()": "", "SELECT remove_samples()": "",
@@ -120,6 +124,7 @@ SAMPLES: dict[str, str | tuple[object, ...]] = {
         "aggregateType":"a","aggregateId":"b","path":"","type":"","rule":"","winner":{},"losers":[],"window":{"ms":0},
         "recordedBy":""}'), :last - 10""",
     # The audit log; the test makes more searches through the node
+    "find_texts": "'', ''", "blank": "0, 'player:5', '(erased)', :now, 0",
     "query": SEARCH, "find_player": "'0000000000000005'",
     "plain add_sums": "ARRAY[now()], ARRAY[now()], '{read}', '{player:ada}', '{a}', '{b}', '{200}', '{c}', '{1}', "
                       "ARRAY[:minute]",

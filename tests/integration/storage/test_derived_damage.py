@@ -157,9 +157,6 @@ class DerivedDamage(unittest.TestCase):
             damage()
             self.node.start()
             wait_for(self.node.log, lambda: is_audited() and self.conditions() == {"audit_damaged"})
-        erased = self.cluster.run("erase", "--actor", "player:ada", "--url", f"http://127.0.0.1:{self.node.http_port}",
-                                  "--token-file", self.cluster.token_file)
-        self.assertIn("the audit log and its damaged copies keep the subject", erased.stdout, erased.stderr)
         copies = sorted(self.data.glob("audit.db.damaged-*[0-9]"))
         self.assertEqual((len(copies), copies[-1].read_bytes()), (3, b"no database" * 999))
         self.node.stop()

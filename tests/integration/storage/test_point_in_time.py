@@ -14,6 +14,7 @@ import unittest
 from support import splitting
 from support.builders import assign, increment
 from support.cluster import REGIONS, Cluster, assert_equal_digests, assert_replicated
+from support.http_client import token
 from support.players import put_schema, succeed
 from support.postgres import Postgres
 from support.waits import wait_for_progress
@@ -124,14 +125,15 @@ class Recovery(unittest.TestCase):
         gapped, too_early = self.backup(node, "gapped"), moment()
         self.truncate(node)
         succeed(node.call("POST", "/events", {"aggregateType": "note", "aggregateId": "n", "eventType": "noted",
-                                              "ops": [assign("/n", 1)], "data": {"text": "private-note"}}))
+                                              "ops": [assign("/n", 1)], "data": {"text": "private-note"}},
+                          bearer=token("author")))
         for name in ("early", "late"):
             node.write("user/" + name, assign("/mail", "private-" + name))
         night = self.backup(node, "night")
         moment()
         node.write(ADA, increment("/gold", 10), headers={"Idempotency-Key": "kept"})
         node.write("user/late", assign("/n", 1))
-        succeed(node.call("POST", "/subjects/tester/erase", {}))
+        succeed(node.call("POST", "/subjects/author/erase", {}))
         erase(node, "user/early")
         succeed(node.call("POST", "/actions/schedule", {"key": "kept"}))
         expected, target = observe(), moment()

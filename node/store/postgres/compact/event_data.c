@@ -103,7 +103,7 @@ static void put_label(struct gs_pg_labels *labels, const struct gs_pg_event *eve
     gs_pg_copy_row(rows, kind == ACTOR ? 3 : 6);
     gs_pg_put_int8(rows, labels->next);
     gs_pg_put_time(rows, gs_pg_month_start(event->month));
-    gs_pg_put_text(rows, kind == ACTOR ? event->event->actor : event->event->event_type);
+    gs_pg_put_text(rows, kind == ACTOR ? event->actor : event->event->event_type);
     if (kind == TEMPLATE) {
         gs_event_template_put(&labels->template, rows);
     }
@@ -115,7 +115,7 @@ static void put_label(struct gs_pg_labels *labels, const struct gs_pg_event *eve
 /* Finds or adds the event's label of that kind. The number is 0 for a template that is not common. GS_ENOMEM. */
 static int find_label(struct gs_pg_labels *labels, const struct gs_pg_event *event, enum label_kind kind,
                       uint64_t *ret_number) {
-    const struct gs_slice name = kind == ACTOR ? event->event->actor : event->event->event_type;
+    const struct gs_slice name = kind == ACTOR ? event->actor : event->event->event_type;
     const int32_t prefix[] = {(int32_t)kind, event->month, (int32_t)name.length};
     struct gs_buffer *key = &labels->key;
     key->length = 0;
