@@ -10,9 +10,9 @@ RULES = {
     # node/history/README.md gives the reason for each path.
     r"gs_past_record_load|gs_past_records_get|gs_batch_decode|methods->(?:origin_)?record": (
         "node/history/past.h", "node/history/past_record.c", "node/history/locate.c", "node/history/verify.c",
-        "node/history/erase.c", "node/history/erasure_progress.c", "node/history/removal.c", "node/backup/", "node/split/",
+        "node/history/erase.c", "node/history/erasure_progress.c", "node/history/removal.c", "node/backup/",
         "node/insight/feed.c", "node/runtime/jobs/insight_keeper.c", "node/runtime/recovery/census.c",
-        "node/service/live/cached_reader.c", "node/runtime/repair/graft.c",
+        "node/service/live/cached_reader.c", "node/runtime/repair/graft.c", "node/split/",
         "node/history/log_sample.c", "node/runtime/recovery/store_look.c",
     ),
     r"gs_is_foreign|gs_event_is_owned|gs_event_has_foreign|gs_change_belongs_elsewhere": (
