@@ -1,8 +1,7 @@
 /* A mock host for actions, which records the writes that it receives as text.
  *
  * Every aggregate has the same state, except that the id "none" does not exist and that reading the id "cold" fails
- * with GS_EBUSY. ctx.entries returns its query. An aggregate that exists has the field "bag", and
- * loses data to every doubtful `set`. */
+ * with GS_EBUSY. ctx.entries returns its query. An aggregate that exists has the field "bag". */
 #ifndef GS_TESTS_SCRIPT_HOST_H
 #define GS_TESTS_SCRIPT_HOST_H
 
