@@ -143,7 +143,8 @@ class Everything(unittest.TestCase):
                         self.set_timer()
                     query = "?stopped=true" if operation.id == "retirePeer" else ""
                     answer = self.call(operation.method.upper(), self.path(operation) + query, body,
-                                       real=operation.path.endswith("/home") or operation.path.startswith(("/timers", "/players")))
+                                       real=operation.path.endswith("/home")
+                                       or operation.path.startswith(("/timers", "/players")))
                     if operation.id == "confirmDisk":  # it succeeds only after a reboot: test_confirm_disk.py
                         self.assertEqual(answer.status, 404, answer)
                     elif operation.id == "drainRegion":  # it succeeds only with linked regions: test_drain.py

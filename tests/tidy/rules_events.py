@@ -19,7 +19,7 @@ RULES = {
         "node/history/verify.c", "node/insight/insight.c", "node/runtime/recovery/census.c",
         # These ask about a state, and not about an event.
         "node/runtime/jobs/pruner.c", "node/runtime/jobs/remover.c", "node/service/history/erasure.c",
-        "node/service/history/rollback.c", "node/service/history/rollback_set.c",
+        "node/service/history/rollback.c", "node/service/history/rollback_set.c", "node/service/history/holdings.c",
     ),
     r"gs_erased_(?:has|hides_actor|hides_data|show_actor)": (
         "node/history/past_record.c", "node/history/erase.c", "node/history/subject_pass.c",
@@ -27,7 +27,7 @@ RULES = {
         "node/history/rebuild.c", "node/history/seasons.c", "node/service/access/audit_erased.c",
         "node/service/admin/analytics.c", "node/service/history/erasure.c", "node/service/history/rollback_set.c",
         "node/service/live/players.c", "node/service/live/state_follow.c", "node/service/rules/rules_check.c",
-        "node/service/diagnosis/names.h",
+        "node/service/diagnosis/names.h", "node/service/history/holdings.c",
     ),
 }
 

@@ -129,7 +129,7 @@ static bool is_pointer(struct gs_slice rule) {
     return rule.length > 0 && rule.bytes[0] == '/';
 }
 
-/* An empty register counts as somebody else, like a free seat in a match. */
+/* An empty register counts as another player, like a free seat in a match. */
 static bool names_others(struct search *search, struct gs_slice rules, struct gs_slice state) {
     bool found = false;
     for (struct gs_items rule = gs_items_of(rules); !found && gs_items_next(&rule);) {
@@ -287,7 +287,7 @@ static int judge_state(struct gs_request *request, struct gs_response *, struct 
     return gs_step_then(request, read_state);
 }
 
-/* An erasure must not miss that another region has just given the aggregate to somebody else. */
+/* An erasure must not miss that another region has just given the aggregate to another player. */
 static int judge_newest(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     gs_request_set_view(request, gs_view_retain(gs_step_result(request)->result.read.views[0]), 1);
     return judge_state(request, response, fault);

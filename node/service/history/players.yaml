@@ -85,8 +85,10 @@ PlayerExport:
     parts:
       type: array
       description: The pages of each own aggregate's export, and then those of the subject's. Ignore their `next`.
-      items: {oneOf: [{$ref: "#/components/schemas/StateExport"}, {$ref: "#/components/schemas/SubjectExport"}]}
+      items: {$ref: "#/components/schemas/PlayerExportPart"}
     next: {type: string, nullable: true, description: "The `cursor` value for the next page, or null on the last page."}
+PlayerExportPart:
+  oneOf: [{$ref: "#/components/schemas/StateExport"}, {$ref: "#/components/schemas/SubjectExport"}]
 PlayerErasure:
   type: object
   additionalProperties: false

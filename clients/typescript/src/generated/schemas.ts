@@ -215,8 +215,8 @@ export type PlayerErasure = { player: string; region: Region; needsAllShards?: b
     awaitedRegions?: Region[]; unsealedEvents?: Count; needsAllShards?: boolean }>; shared: Array<{ aggregateType: Name;
     aggregateId: Name }>; gaps: string[] };
 export type PlayerExport = { player: string; region: Region; needsAllShards?: boolean; shared: Array<{
-    aggregateType: Name; aggregateId: Name }>; gaps: string[]; parts: Array<StateExport | SubjectExport>; next: string
-    | null };
+    aggregateType: Name; aggregateId: Name }>; gaps: string[]; parts: PlayerExportPart[]; next: string | null };
+export type PlayerExportPart = StateExport | SubjectExport;
 export type Pointer = string;
 export type Problem = { type: string; title: string; status: number; code: ProblemCode; detail: string; field?: string;
     line?: number; traceback?: string; output?: string; requestId: string; reason?: string; currentVersion?: Count;
