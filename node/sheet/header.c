@@ -187,13 +187,15 @@ static void find_id_header(struct gs_sheet_head *head, const struct gs_sheet_opt
     for (uint32_t at = 0; head->names == 0 && at < head->count; at++) {
         const struct gs_sheet_head_row *each = &head->rows[at];
         const bool is_open = may_be_marked || !each->is_comment || is_mark(text_at(each, each->first));
-        for (uint32_t i = 0; is_open && head->names == 0 && i < each->row.count; i++) {
-            if (names_id(each->row.cells[i].text, options, may_be_marked && i == 0) && !is_split_wrongly(head, each) &&
-                (!may_be_marked || i == 0) && accept_header(head, each, i, options)) {
-                head->header = at;
-                head->id = i;
-                head->names = each->filled;
-            }
+        uint32_t id = 0;
+        while (id < each->row.count && !names_id(each->row.cells[id].text, options, may_be_marked && id == 0)) {
+            id++;
+        }
+        if (is_open && id < each->row.count && (id == 0 || !may_be_marked) && !is_split_wrongly(head, each) &&
+            accept_header(head, each, id, options)) {
+            head->header = at;
+            head->id = id;
+            head->names = each->filled;
         }
     }
 }

@@ -86,7 +86,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     for (int kind = 0; kind <= GS_SHEET_VALUE; kind++) {
         columns[kind] = (struct gs_sheet_column){.kind = (enum gs_sheet_kind)kind, .mark = kind % 2 == 0 ? '.' : ','};
     }
-    if (gs_sheet_open(&sheet, &source, &(struct gs_sheet_options){.id = "id"}, &problem) != 0) {
+    if (gs_sheet_open(&sheet, &source, &(struct gs_sheet_options){.id = "id", .is_table = size % 2 == 1}, &problem) !=
+        0) {
         FUZZ_REQUIRE(problem.detail[0] != '\0' && gs_utf8_valid(problem.detail, strlen(problem.detail)));
         return 0;
     }

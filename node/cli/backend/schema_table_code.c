@@ -53,6 +53,8 @@ static size_t find_root(const struct gs_table_source *source, size_t index) {
             index = find_match(source, index, SIZE_MAX) - 1;
         } else if (is(source, index - 1, ". :")) {
             index -= 2;
+        } else {
+            break;
         }
     }
     return index;
