@@ -52,7 +52,7 @@ export class Game {
             await endAuction(gs, player, item());
             return {};
         default:
-            throw new Rejection("bad_request", "The actions are sign-in, arrive, chat, reward, dig, sell, bid and end.");
+            throw new Rejection("bad_request", "The actions are sign-in, arrive, chat, reward, dig, sell, bid, end.");
         }
     }
 
