@@ -129,7 +129,7 @@ class Publication(unittest.TestCase):
         self.write_secrets()
         changelog = (ROOT / "CHANGELOG.md").read_text("utf-8")
         statements, = re.findall(r"^```sql\n(.*?)^```", changelog, re.M | re.S)
-        self.server.query(statements + re.findall(r"`(CREATE TABLE [^`]*)`", changelog)[0], "copy")
+        self.server.query(statements + ";".join(re.findall(r"`(CREATE TABLE [^`]*)`", changelog)), "copy")
         wait_for(self.server.log, lambda: len(self.rows_with_secret("copy")) == 2, 90, every=0.3)
 
     def test_a_dump_replaces_the_tables_of_its_database(self) -> None:
