@@ -143,7 +143,7 @@ class Release08(Case):
             self.assertEqual(self.derived(server, "eu"), {"stays"})
             self.assertNotIn("new", {**marks_in_tables(server, "eu"), **marks_in_tables(server, "us")})
             cluster.wait_converged(PATIENCE)
-            assert_equal_digests(cluster)
+            assert_equal_digests(eu, us)
 
             us.stop()
             us.start()
