@@ -2,6 +2,7 @@
 
 #include "node/script/fills.h"
 #include "node/script/keys.h"
+#include "node/script/literal.h"
 #include "node/script/tokens.h"
 
 #include <lauxlib.h>
@@ -28,9 +29,21 @@ static int adopt(lua_State *lua) {
     return 1;
 }
 
+/* Yields the nil of `list[#list] = nil`. */
+static int shorten(lua_State *lua) {
+    if (!lua_isboolean(lua, 1) || lua_type(lua, 2) < LUA_TTABLE) {
+        gs_room_fail(lua, "attempt to perform bitwise operation on a boolean value");
+    }
+    gs_room_of(lua)->free_instructions += ADDED_INSTRUCTIONS;
+    gs_literal_note_removal(lua, 2);
+    return 0;
+}
+
 void gs_constructors_open(lua_State *lua) {
     lua_pushboolean(lua, true);
-    lua_createtable(lua, 0, 1);
+    lua_createtable(lua, 0, 2);
+    lua_pushcfunction(lua, shorten);
+    lua_setfield(lua, -2, "__shr");
     lua_pushnil(lua);
     lua_pushcclosure(lua, adopt, 1);
     lua_setfield(lua, -2, "__pow");
@@ -75,6 +88,19 @@ static bool is_computed_key(struct gs_slice source, struct gs_token previous, st
            (key.kind != GS_TOKEN_NUMBER || !gs_slice_is(gs_token_next(source, key).text, "]"));
 }
 
+/* Returns the last token of `name[#name] = nil` if that begins at `name`, and otherwise `name`. */
+static struct gs_token skip_shortening(struct gs_slice source, struct gs_token name) {
+    static const char *const texts[] = {"[", "#", nullptr, "]", "=", "nil"};
+    struct gs_token token = name;
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        token = gs_token_next(source, token);
+        if (texts[i] != nullptr ? !gs_slice_is(token.text, texts[i]) : gs_slice_compare(token.text, name.text) != 0) {
+            return name;
+        }
+    }
+    return token;
+}
+
 struct gs_slice gs_constructors_rewrite(lua_State *lua, struct gs_slice source) {
     struct gs_buffer *out = &gs_room_of(lua)->encoded;
     bool is_argument[NESTING_MAX];
@@ -97,6 +123,14 @@ struct gs_slice gs_constructors_rewrite(lua_State *lua, struct gs_slice source) 
             gs_room_of(lua)->has_computed_keys |= is_computed_key(source, previous, token);
         } else if (gs_slice_is(token.text, "}") && depth > 0) {
             replacement = is_argument[--depth] ? "})" : NULL;
+        } else if (token.kind == GS_TOKEN_WORD && !gs_slice_is(previous.text, ".")) {
+            const struct gs_token last = skip_shortening(source, token);
+            if (last.end != token.end) {
+                gs_buffer_append(out, source.bytes + copied, last.end - last.text.length - copied);
+                gs_buffer_printf(out, "true>>%.*s", (int)token.text.length, (const char *)token.text.bytes);
+                copied = last.end;
+                token = last;
+            }
         }
         if (replacement != NULL) {
             gs_buffer_append(out, source.bytes + copied, token.end - 1 - copied);

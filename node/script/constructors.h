@@ -2,7 +2,9 @@
  *
  * Lua has no hook for new tables. The source is therefore compiled with `true^` before each table constructor, and the
  * metamethod of that operator receives the table. `false^` denotes a returned map, or a table that is filled by id
- * (fills.h). The added instructions cost no steps, and no line moves. Private to node/script/. */
+ * (fills.h). The added instructions cost no steps, and no line moves. In the same way, `true>>list` replaces the nil of
+ * `list[#list] = nil`, so that a shortened path differs from one whose last name is missing (literal.h). Private to
+ * node/script/. */
 #ifndef GS_NODE_SCRIPT_CONSTRUCTORS_H
 #define GS_NODE_SCRIPT_CONSTRUCTORS_H
 

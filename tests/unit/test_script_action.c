@@ -242,7 +242,7 @@ static void a_nil_in_a_path_loses_no_data(void **state) {
                  "line 2: ctx.change: name 2");
     expect_error("ctx.change('h', 'a', {{op = 'set', path = {args.absent}}})", "ctx.change: name 1");
     expect_error("ctx.change('h', 'a', {{path = {'bag', nil, 'count'}}})", "none of which is nil");
-    expect_error("local p = {'bag', 'axe'} p[#p] = nil ctx.change('h', 'a', {{op = 'unset', path = p}})", "name 2");
+    expect_error("local p = {'bag', 'axe'} p[2] = args.absent ctx.change('h', 'a', {{op = 'unset', path = p}})", "name 2");
     expect_error("ctx.change('h', 'a', {{op = 'unset', path = {}}})", "use ctx.delete");
     expect("ctx.change('h', 'a', {{op = 'set', path = {}}})", "change h a [{\"op\":\"set\",\"path\":\"\"}]; null");
     expect("local p = {'a', 'b'} local q = table.copy(p) table.remove(p) q[2] = nil "
@@ -262,7 +262,9 @@ static void a_nil_in_a_path_loses_no_data(void **state) {
 
 static void a_path_is_shortened_only_on_purpose(void **state) {
     (void)state;
-    expect_error("local p = {'a', 'b'} p[#p] = nil ctx.change('h', 'a', {{op = 'increment', path = p}})",
+    expect("local p = {'a', 'b'} p[#p] = nil ctx.change('h', 'a', {{path = p}})",
+           "change h a [{\"path\":\"/a\"}]; null");
+    expect_error("local p = {'a', 'b'} p[#p] = args.absent ctx.change('h', 'a', {{op = 'increment', path = p}})",
                  "table.remove");
     expect_error("ctx.change('h', 'none', {{op = 'set', path = {'bag', args.absent}, value = 2}})", "name 2");
     expect_error("ctx.entries('h', 'a', {'boards', args.absent})", "ctx.entries: name 2 of a path is nil");
