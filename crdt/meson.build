@@ -97,6 +97,7 @@ crdt_lib = static_library(
     'schema/validate.c',
     'schema/names.c',
     'schema/map_keys.c',
+    'schema/maps.c',
     'schema/read.c',
     'schema/rename_check.c',
     'schema/schema.c',

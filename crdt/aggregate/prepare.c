@@ -4,6 +4,7 @@
 #include "crdt/dots/root.h"
 #include "crdt/encoding/number.h"
 #include "crdt/packed/pages.h"
+#include "crdt/schema/maps.h"
 #include "crdt/types/bounded_counter.h"
 #include "crdt/types/release.h"
 #include "crdt/types/sketch.h"
@@ -671,6 +672,30 @@ static bool overlap(const struct gs_path *a, const struct gs_path *b) {
 }
 
 /* False if no change of the ops depends on an earlier one, so that all can be resolved against the state itself. */
+/* Returns the depth of a `null` that is stored along the op's path in the place of a declared map, or 0. */
+static uint32_t find_null_map(const struct gs_dot_map *map, const struct gs_stamp *stamp, const struct gs_op *op) {
+    const uint32_t depth = op->kind == GS_OP_UNSET && op->path.depth > 0 ? op->path.depth - 1 : op->path.depth;
+    for (uint32_t i = 0; stamp->schema && op->kind != GS_OP_REQUIRE && !gs_op_is_marker(op) && map && i < depth; i++) {
+        const struct gs_field *shown = gs_dot_map_shown(map, op->path.names[i]);
+        if (shown && shown->type == GS_TYPE_REGISTER) {
+            const struct gs_entry *entry = gs_store_fun_latest(&shown->store.fun);
+            const bool is_null = entry && gs_value_kind(gs_entry_value(entry)) == GS_KIND_NIL;
+            return is_null && gs_schema_declares_map(stamp->schema, &(struct gs_path){i + 1, op->path.names}) ? i + 1
+                                                                                                              : 0;
+        }
+        map = shown && shown->type == GS_TYPE_MAP ? shown->store.map : NULL;
+    }
+    return 0;
+}
+
+/* Such a `null` is older than the schema, and gives way to the first write. */
+static int remove_null_map(struct gs_preparing *preparing, const struct gs_op *op) {
+    const struct gs_op unset = {.kind = GS_OP_UNSET,
+                                .path = {find_null_map(preparing->view, preparing->stamp, op), op->path.names},
+                                .type = GS_TYPE_REGISTER};
+    return unset.path.depth > 0 ? gs_preparing_resolve(preparing, &unset) : 0;
+}
+
 static bool needs_scratch(const struct gs_dot_map *root, const struct gs_stamp *stamp, const struct gs_op *ops,
                           uint32_t count) {
     enum { COMPARED_OPS_MAX = 16 };
@@ -682,7 +707,7 @@ static bool needs_scratch(const struct gs_dot_map *root, const struct gs_stamp *
         }
     }
     for (uint32_t i = 0; i < count && !needs; i++) {
-        needs = expands(root, stamp, &ops[i]);
+        needs = expands(root, stamp, &ops[i]) || find_null_map(root, stamp, &ops[i]) > 0;
     }
     return needs;
 }
@@ -873,7 +898,8 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
     }
     for (uint32_t i = first; i < names && error == 0; i++) {
         preparing.number = i;
-        error = is_restricted ? gs_preparing_check_named(&preparing, &ops[i]) : 0;
+        error = preparing.scratch ? remove_null_map(&preparing, &ops[i]) : 0;
+        error = error == 0 && is_restricted ? gs_preparing_check_named(&preparing, &ops[i]) : error;
         error = error != 0 ? error : resolve_within_limit(&preparing, &ops[i]);
     }
     error = error == 0 && stamp->base ? gs_preparing_check_restored(&preparing, aggregate) : error;

@@ -2,6 +2,7 @@
 #include "crdt/schema/alias.h"
 #include "crdt/aggregate/impl.h"
 #include "crdt/encoding/number.h"
+#include "crdt/schema/maps.h"
 
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
@@ -35,13 +36,26 @@ int gs_schema_resolve_path(const struct gs_schema *schema, const struct gs_aggre
 
 int gs_schema_store_ops(const struct gs_schema *schema, const struct gs_aggregate *aggregate, struct gs_arena *arena,
                         const struct gs_op **ops, uint32_t count) {
-    if (!has_renames(schema) || count == 0) {
+    bool changes = has_renames(schema) && count > 0;
+    for (uint32_t i = 0; schema && i < count && !changes; i++) {
+        changes = gs_op_may_set_null(&(*ops)[i]);
+    }
+    if (!changes) {
         return 0;
     }
     struct gs_op *copy = gs_arena_copy(arena, *ops, count * sizeof(*copy));
     int error = copy ? 0 : GS_ENOMEM;
     for (uint32_t i = 0; i < count && error == 0; i++) {
-        error = gs_schema_resolve_path(schema, aggregate, arena, &copy[i].path);
+        struct gs_op *op = &copy[i];
+        error = gs_schema_resolve_path(schema, aggregate, arena, &op->path);
+        if (error != 0 || op->kind != GS_OP_SET) {
+            continue;
+        }
+        if (gs_value_kind(op->value) == GS_KIND_NIL && gs_schema_declares_map(schema, &op->path)) {
+            *op = (struct gs_op){.kind = GS_OP_UNSET, .path = op->path};
+        } else if (op->path.depth > 0) { /* a document is left to gs_schema_store_document */
+            error = gs_schema_drop_nulls(schema, &op->path, arena, &op->value);
+        }
     }
     *ops = error == 0 ? copy : *ops;
     return error;
@@ -125,7 +139,7 @@ static int settle(const struct gs_rename *rename, struct gs_slice name, const st
 int gs_schema_store_document(const struct gs_schema *schema, const struct gs_aggregate *seen, struct gs_arena *arena,
                              struct gs_slice *document, struct gs_problem *problem) {
     if (!has_renames(schema)) {
-        return 0;
+        return gs_schema_drop_nulls(schema, &(struct gs_path){0}, arena, document);
     }
     uint32_t count = 0;
     struct entry *list = list_members(schema, *document, arena, &count);
@@ -141,7 +155,7 @@ int gs_schema_store_document(const struct gs_schema *schema, const struct gs_agg
         write_members(list, count, &out);
         const void *copy = out.failed ? NULL : gs_arena_copy(arena, out.bytes, out.length);
         *document = gs_slice_make(copy, copy ? out.length : 0);
-        error = copy ? 0 : GS_ENOMEM;
+        error = copy ? gs_schema_drop_nulls(schema, &(struct gs_path){0}, arena, document) : GS_ENOMEM;
     }
     gs_buffer_close(&out);
     return error;

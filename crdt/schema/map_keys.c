@@ -24,7 +24,8 @@ unsigned gs_schema_describe_keys(const struct gs_schema *schema, const struct gs
     for (const struct gs_schema_field *rule = schema->fields;
          schema->count > 0 && rule < schema->fields + schema->count; rule++) {
         if (gs_schema_rule_is_below(rule, path)) {
-            const bool implies = own == NULL && path->depth > 0 && !gs_slice_is(rule->path.names[path->depth - 1], "*");
+            const bool implies =
+                own == NULL && (path->depth > 1 || (path->depth == 1 && !gs_slice_is(rule->path.names[0], "*")));
             keys |= GS_KEYS_MAY_BE_MAP;
             keys |= implies ? GS_KEYS_IMPLIED_MAP : 0U;
             keys |= rule->has_integer_keys ? GS_KEYS_INTEGERS_BELOW : 0U;

@@ -67,7 +67,10 @@ static void add_value(struct measuring *measuring, struct gs_slice value, struct
         size = is_nested ? count_nested_characters(value) : gs_size_count_characters(value);
         max = measuring->field->rule->max_length;
     } else if (kind != GS_KIND_STR && kind != GS_KIND_NIL) {
-        size = gs_is_scalar(value) ? 1 : count_bytes(measuring, value); /* an existing number may gain digits */
+        const bool is_register = measuring->field->rule->type == GS_TYPE_REGISTER; /* its numbers may gain digits */
+        size = gs_is_scalar(value) ? 1
+               : is_register       ? 1 + count_nested_characters(value)
+                                   : count_bytes(measuring, value);
     }
     if (size > max) {
         excess->count++;

@@ -7,6 +7,7 @@
 #include "crdt/encoding/number.h"
 #include "crdt/encoding/utf8.h"
 #include "crdt/packed/members.h"
+#include "crdt/schema/maps.h"
 #include "crdt/schema/sizes.h"
 #include "crdt/types/type.h"
 
@@ -46,6 +47,7 @@ struct validation {
     const struct gs_change *change;                             /* The change being validated. */
     const struct gs_schema_field *rules[GS_PATH_DEPTH_MAX + 1]; /* The rules along its path, by depth. */
     uint32_t unset_depth;           /* The least depth of an unset in the delta, or UINT32_MAX. */
+    uint32_t entry_depths;          /* A bit for each result of find_entry_depth. */
     struct gs_buffer before, after; /* The values of the item being validated. */
 };
 
@@ -256,7 +258,8 @@ static int validate_sizes(const struct validation *validation, const struct item
                                    .delta = validation->delta,
                                    .preview = validation->preview};
     int error = in_characters || in_bytes ? list_changes(validation, item, &field) : 0;
-    if (error == 0 && in_characters && rule->value == GS_SCHEMA_ANY && rule->type != GS_TYPE_REGISTER) {
+    if (error == 0 && in_characters && rule->value == GS_SCHEMA_ANY &&
+        (rule->type != GS_TYPE_REGISTER || rule->max_bytes == 0)) {
         error = validate_size(&field, GS_SIZE_STRINGS_ONLY, violations);
     }
     if (error == 0 && in_characters && violations->count == count) {
@@ -343,11 +346,27 @@ static int validate_presence(const struct item *item, const struct sides *sides,
     return 0;
 }
 
+/* The depth of the entries in which the rule requires a field: that of its last `*`, if names follow. Otherwise 0. */
+static uint32_t find_entry_depth(const struct gs_schema_field *rule) {
+    uint32_t depth = rule->required ? rule->path.depth : 0;
+    while (depth > 0 && !gs_slice_is(rule->path.names[depth - 1], "*")) {
+        depth--;
+    }
+    return depth < rule->path.depth ? depth : 0;
+}
+
+/* True if the item is required in an entry that the delta leaves absent. */
+static bool lacks_entry(const struct validation *validation, const struct item *item) {
+    const struct gs_path entry = {.depth = find_entry_depth(item->rule), .names = item->path.names};
+    return entry.depth > 0 && validation->preview && gs_preview_field(validation->preview, &entry, NULL) == 0;
+}
+
 /* Validates all constraints of the field's rule. */
 static int validate_sides(const struct validation *validation, const struct item *item, const struct sides *sides) {
     struct gs_violations *violations = validation->violations;
     const struct gs_schema_field *rule = item->rule;
-    int error = validate_presence(item, sides, violations);
+    const bool is_gone = sides->type_after == 0 && !rule->immutable && lacks_entry(validation, item);
+    int error = is_gone ? 0 : validate_presence(item, sides, violations);
     if (error == 0 && rule->transitions.length > 0 && validation->preview) {
         error = validate_step(item, sides, violations);
     }
@@ -541,12 +560,24 @@ static int read_simple_result(struct validation *validation, const struct group 
     return result;
 }
 
+/* True if a change puts another type in the place of a declared map. */
+static bool displaces_map(const struct group *group) {
+    bool found = false;
+    for (const struct item *item = group->items;
+         !found && item < group->items + group->count && item->rule->type == GS_TYPE_MAP; item++) {
+        const int type =
+            item->change && item->change->path.depth == item->path.depth ? gs_change_type(item->change) : 0;
+        found = type != 0 && type != GS_TYPE_MAP;
+    }
+    return found;
+}
+
 static int validate_group(struct validation *validation, const struct group *group) {
     const struct item *item = group->items;
     struct gs_buffer *before = &validation->before;
     struct gs_buffer *after = &validation->after;
     struct sides sides = {0};
-    if (validation->preview && !needs_value(item->rule) &&
+    if (validation->preview && !needs_value(item->rule) && !displaces_map(group) &&
         gs_aggregate_field(validation->aggregate, &item->path, NULL) != 0) {
         return 0;
     }
@@ -601,6 +632,29 @@ static int add_field(struct validation *validation, const struct gs_path *path) 
                : add_item(validation, rule, &copy, copy.depth);
 }
 
+/* Adds the fields that are required in the entry at `path`. An entry with a rule of another type has no fields. */
+static int add_required_in(struct validation *validation, const struct gs_path *path) {
+    const struct gs_schema *schema = validation->schema;
+    int error = 0;
+    for (const struct gs_schema_field *rule = schema->fields; rule < schema->fields + schema->count && error == 0;
+         rule++) {
+        if (find_entry_depth(rule) != path->depth || !gs_schema_rule_is_below(rule, path)) {
+            continue;
+        }
+        const struct gs_schema_field *own = gs_schema_find(schema, path);
+        struct gs_slice names[GS_PATH_DEPTH_MAX];
+        for (uint32_t i = 0; i < rule->path.depth; i++) {
+            names[i] = i < path->depth ? path->names[i] : rule->path.names[i];
+        }
+        const struct gs_change *change = validation->change;
+        validation->change = NULL;
+        error =
+            !own || own->type == GS_TYPE_MAP ? add_field(validation, &(struct gs_path){rule->path.depth, names}) : 0;
+        validation->change = change;
+    }
+    return error;
+}
+
 /* Adds each field along the change's path, including the last, that has a rule. Consecutive changes of one member add
  * their map only once, unless its rule measures each change. */
 static int add_along(struct validation *validation, const struct gs_change *change) {
@@ -620,6 +674,11 @@ static int add_along(struct validation *validation, const struct gs_change *chan
         const struct gs_schema_field *rule = validation->rules[depth];
         if (rule && (depth >= shared || rule->max_bytes > 0 || rule->max_length > 0)) {
             error = add_item(validation, rule, path, depth);
+        }
+        const struct gs_path entry = {.depth = depth, .names = path->names};
+        if (error == 0 && depth > shared && (validation->entry_depths >> depth & 1) != 0 &&
+            gs_aggregate_field(validation->aggregate, &entry, NULL) == 0) {
+            error = add_required_in(validation, &entry);
         }
     }
     return error;
@@ -656,38 +715,21 @@ static int validate_known(const struct validation *validation, const struct gs_p
                : violate(validation->violations, "closed", path, "is not a field of this type");
 }
 
-/* True if the schema has no rule for the field itself, and one for a field in it that names it. */
-static bool has_rules_below(const struct gs_schema *schema, const struct gs_path *path) {
-    bool has = false;
-    for (uint32_t i = 0; i < schema->count && !has && path->depth > 0; i++) {
-        const struct gs_schema_field *rule = &schema->fields[i];
-        has = gs_schema_rule_is_below(rule, path) && !gs_slice_is(rule->path.names[path->depth - 1], "*");
-    }
-    return has && !gs_schema_find(schema, path);
+static bool implies_map(const struct gs_schema *schema, const struct gs_path *path) {
+    return !gs_schema_find(schema, path) && gs_schema_declares_map(schema, path);
 }
 
-/* `value` is that of a register. */
-static bool holds_values(int type, struct gs_slice value) {
-    return type == GS_TYPE_REGISTER
-               ? gs_is_array(value) && count_elements(value) > 0
-               : type != GS_TYPE_MAP && gs_type_has(type, GS_TRAIT_COLLECTION | GS_TRAIT_MULTI_VALUE);
+/* Rules apply to the fields of maps. Another value in place of such a map would bypass them, and block their fields. */
+static int violate_map(const struct validation *validation, const struct gs_path *path, int type) {
+    return violate(validation->violations, "type", path,
+                   "is a %s; the schema requires a map, because it has rules for nested fields", gs_type_name(type));
 }
 
-/* Rules apply to the fields of maps. A collection or array in place of such a map would bypass them. */
-static int validate_container(const struct validation *validation, const struct gs_path *path, int type,
-                              struct gs_slice value) {
-    return holds_values(type, value)
-               ? violate(validation->violations, "type", path,
-                         "is a %s; the schema requires a map, because it has rules for nested fields",
-                         gs_type_name(type))
-               : 0;
-}
-
-/* A collection from before the schema keeps its type here, too. */
+/* A field from before the schema keeps its type here, too, unless it is a register. */
 static int validate_new_container(const struct validation *validation, const struct gs_change *change) {
     int type = gs_change_type(change);
-    if (!holds_values(type, change->value) || gs_path_is_timer(&change->path) ||
-        !has_rules_below(validation->schema, &change->path) ||
+    if (type == 0 || type == GS_TYPE_MAP || validation->rules[change->path.depth] || gs_change_is_marker(change) ||
+        !gs_schema_declares_map(validation->schema, &change->path) ||
         (type != GS_TYPE_REGISTER && gs_aggregate_field(validation->aggregate, &change->path, NULL) == type)) {
         return 0;
     }
@@ -695,19 +737,7 @@ static int validate_new_container(const struct validation *validation, const str
     if (violations->count > 0 && gs_path_compare(&violations->items[violations->count - 1].path, &change->path) == 0) {
         return 0; /* the change before has reported it */
     }
-    return validate_container(validation, &change->path, type, change->value);
-}
-
-static int validate_old_container(const struct validation *validation, const struct gs_path *path, int type) {
-    struct gs_buffer value = {0};
-    if (type == GS_TYPE_MAP || !has_rules_below(validation->schema, path)) {
-        return 0;
-    }
-    (void)gs_aggregate_field(validation->aggregate, path, type == GS_TYPE_REGISTER ? &value : NULL);
-    int error =
-        value.failed ? GS_ENOMEM : validate_container(validation, path, type, gs_slice_make(value.bytes, value.length));
-    gs_buffer_close(&value);
-    return error;
+    return violate_map(validation, &change->path, type);
 }
 
 static bool is_within(const struct gs_path *path, const struct gs_path *above) {
@@ -885,6 +915,9 @@ static int validate_delta(const struct gs_schema *schema, const struct gs_aggreg
             validation.unset_depth = change->path.depth;
         }
     }
+    for (uint32_t i = 0; i < schema->count && !is_accepted; i++) {
+        validation.entry_depths |= 1U << find_entry_depth(&schema->fields[i]);
+    }
     validation.preview = gs_preview_new(aggregate, delta);
     int error = validation.preview ? 0 : GS_ENOMEM;
     if (error == 0 && !gs_aggregate_exists(aggregate)) {
@@ -913,7 +946,10 @@ int gs_schema_judge_accepted(const struct gs_schema *schema, const struct gs_agg
 
 static int take_field(struct validation *validation, const struct gs_path *path, int type) {
     int error = add_field(validation, path);
-    error = error != 0 ? error : validate_old_container(validation, path, type);
+    error = error != 0 ? error : add_required_in(validation, path);
+    error = error != 0 || type == GS_TYPE_MAP || !implies_map(validation->schema, path)
+                ? error
+                : violate_map(validation, path, type);
     if (error == 0 && is_under_wrong_key(validation->schema, path)) {
         error = violate_keys(validation->violations, path);
     }

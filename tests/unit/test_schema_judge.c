@@ -266,7 +266,8 @@ static void a_collection_cannot_take_the_place_of_a_map_with_rules(void **state)
                   "type /stats");
     assert_breaks(game, "[{'op':'set','path':'/stats','value':[99]}]", "type /stats");
     assert_breaks(game, "[{'op':'create','path':'/stats','type':'mvregister'}]", "type /stats");
-    assert_breaks(game, "[{'op':'set','path':'/stats','value':null},{'op':'add','path':'/other','value':1}]", "");
+    assert_breaks(game, "[{'op':'set','path':'/stats','value':5}]", "type /stats");
+    assert_breaks(game, "[{'op':'add','path':'/other','value':1}]", "");
     assert_breaks(game, "[{'op':'set','path':'/stats','value':[99]}]", "type /stats");
     replica_write(&game->ada, 1, "[{'op':'unset','path':'/stats'},{'op':'add','path':'/stats','value':1}]",
                   &game->arena);

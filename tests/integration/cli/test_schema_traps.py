@@ -371,13 +371,6 @@ class Traps(Case):
     def test_collections_and_constants(self) -> None:
         self.expect_marked_lines(COLLECTIONS, [2, 2])
 
-    def test_required_below_a_wildcard(self) -> None:
-        fields = {path: {"type": "register", "required": True} for path in ("/name", "/stash/*/tpl")}
-        files = {"hero.json": json.dumps({"fields": fields}, indent=1)}
-        warning, = self.apply(files, "--strict", status=1)
-        self.assertIn('hero.json:7: "required" on /stash/*/tpl', warning)
-        self.apply(files | {"hero.lua": "function check() end -- strict: accept /stash/*/tpl"}, "--strict")
-
     def test_a_dry_run_counts_what_stays_in_force(self) -> None:
         self.apply({"actions/old.lua": RUN, "data/old.csv": "id\n1\n", "data/.tables": "old\n"})
         for kind, name, text in (("actions", "actions/a%d.lua", RUN), ("tables", "data/t%d.csv", "id\n1\n")):

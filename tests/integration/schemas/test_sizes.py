@@ -38,19 +38,16 @@ class OneRegion(unittest.TestCase):
                 self.declare(kind, **{rule: limit})
                 self.expect(None, write("äöü"))
                 for value in ("äöüx", 123456789, *(() if kind.startswith("set") else ([LONG], [{LONG: 1}]))):
-                    if (kind, rule, value) == ("register", "maxLength", 123456789):
-                        self.expect(None, write(value))
-                        continue
                     self.expect(rule, write(value))
                     answer = self.node.call("PUT", f"/state/{self.type}/a", {"f": [value]})
                     self.assertEqual(answer.json.get("code"), "rule_violated", (kind, value))
                 self.expect(None, write(None))
 
-    def test_a_register_accepts_what_hides_no_long_text(self) -> None:
-        self.declare("register", "/f/*", maxLength=4)
+    def test_a_register_with_both_limits_accepts_what_hides_no_long_text(self) -> None:
+        self.declare("register", "/f/*", maxLength=4, maxBytes=99)
         for value in (1234567, 0.12345, False, None, [], ["de", "äö"], [100, True, None, ""], [{"a": "bc"}]):
             self.expect(None, assign("/f/a", value))
-            self.assertEqual(self.declare("register", "/f/*", maxLength=4)["contradicting"], 0)
+            self.assertEqual(self.declare("register", "/f/*", maxLength=4, maxBytes=99)["contradicting"], 0)
         for value in (["abcde"], ["abc", "de"], [[LONG]], [{LONG: 1}], [{"a": LONG}], [0] * 5, [""] * 5, [[]] * 5):
             self.expect("maxLength", assign("/f/a", value))
         self.expect("type_mismatch", assign("/f/b", {"a": LONG}))
