@@ -56,10 +56,12 @@ void gs_principal_close(struct gs_principal *principal);
 
 /* Is one of the scopes `any_of` given? */
 bool gs_principal_has(const struct gs_principal *principal, uint32_t any_of);
-/* Returns true if the type needs the scope `admin` and the token lacks it. No pattern then covers the type. */
+/* Returns true if the token lacks the further scope that the type needs. No pattern then covers the type. */
 bool gs_principal_is_barred(const struct gs_principal *principal, struct gs_slice type);
 /* May the aggregate be touched at all? */
 bool gs_principal_covers(const struct gs_principal *principal, struct gs_slice type, struct gs_slice id);
+/* The same for its events. It includes bans, whose events are shown without the reason if that is necessary. */
+bool gs_principal_covers_events(const struct gs_principal *principal, struct gs_slice type, struct gs_slice id);
 /* May every aggregate of the type be touched? (Lists, feeds.) */
 bool gs_principal_covers_type(const struct gs_principal *principal, struct gs_slice type);
 

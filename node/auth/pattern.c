@@ -70,15 +70,20 @@ bool gs_pattern_matches(struct gs_slice pattern, struct gs_slice type, struct gs
 }
 
 bool gs_principal_is_barred(const struct gs_principal *principal, struct gs_slice type) {
-    return (principal->scopes & GS_SCOPE_ADMIN) == 0 && gs_type_is_secret(type);
+    return ((principal->scopes & GS_SCOPE_ADMIN) == 0 && gs_type_is_secret(type)) ||
+           ((principal->scopes & GS_SCOPE_AUDIT_READ) == 0 && gs_slice_is(type, GS_BAN_TYPE));
 }
 
 bool gs_principal_covers(const struct gs_principal *principal, struct gs_slice type, struct gs_slice id) {
+    return gs_principal_covers_events(principal, type, id) && !gs_principal_is_barred(principal, type);
+}
+
+bool gs_principal_covers_events(const struct gs_principal *principal, struct gs_slice type, struct gs_slice id) {
     bool covered = !principal->limited;
     for (uint32_t i = 0; i < principal->pattern_count && !covered; i++) {
         covered = gs_pattern_matches(principal->patterns[i], type, id);
     }
-    return covered && !gs_principal_is_barred(principal, type);
+    return covered && (gs_slice_is(type, GS_BAN_TYPE) || !gs_principal_is_barred(principal, type));
 }
 
 /* All that the pattern says of ids is how they begin, and the prefix begins so. */

@@ -2,6 +2,8 @@
 #include "node/history/index_check.h"
 
 #include "node/base/assertion.h"
+#include "node/model/ban.h"
+#include "node/model/internal_types.h"
 #include "node/model/render/event_changes.h"
 
 #include <globalstate/attempts.h>
@@ -104,10 +106,35 @@ int gs_event_cursor_write_ops(const struct gs_event_cursor *cursor, const struct
     return error;
 }
 
-enum ops { NO_OPS, OWN_OPS, PUBLISHED_OPS };
+enum ops { NO_OPS, OWN_OPS, PUBLISHED_OPS, OPS_WITHOUT_REASON };
 
-static enum ops ops_of(const struct gs_event_cursor *cursor) {
-    return cursor->publishes ? PUBLISHED_OPS : OWN_OPS;
+static bool withholds_reason(const struct gs_past_filter *filter, const struct gs_event_change *change) {
+    return filter != NULL && !filter->shows_reasons && gs_slice_is(change->aggregate_type, GS_BAN_TYPE);
+}
+
+static enum ops ops_of(const struct gs_event_cursor *cursor, const struct gs_past_filter *filter,
+                       const struct gs_event_change *change) {
+    return withholds_reason(filter, change) ? OPS_WITHOUT_REASON : cursor->publishes ? PUBLISHED_OPS : OWN_OPS;
+}
+
+static void write_ban_without_reason(const struct gs_event_change *change, struct gs_buffer *out) {
+    struct gs_delta shown = change->delta;
+    struct gs_buffer value = {0};
+    struct gs_change decision;
+    shown.count = 0;
+    for (uint32_t i = 0; i < change->delta.count && shown.count == 0; i++) {
+        struct gs_ban ban;
+        decision = change->delta.changes[i];
+        if (decision.kind == GS_OP_SET && gs_ban_read(change->aggregate_id, decision.value, &ban) == 0) {
+            ban.reason.length = 0;
+            gs_ban_write(&ban, &value);
+            decision.value = gs_slice_make(value.bytes, value.length);
+            shown.changes = &decision;
+            shown.count = 1;
+        }
+    }
+    gs_delta_write_json(&shown, out);
+    gs_buffer_close(&value);
 }
 
 /* The members of what an event did to one aggregate. */
@@ -135,7 +162,9 @@ static int write_change(const struct gs_event_cursor *cursor, const struct gs_ev
         for (uint32_t i = 0; i < change->delta.count && !hidden; i++) {
             hidden = gs_past_quotes_erased(past, change->aggregate_type, change->delta.changes[i].value);
         }
-        if (hidden || ops == OWN_OPS) {
+        if (!hidden && ops == OPS_WITHOUT_REASON) {
+            write_ban_without_reason(change, out);
+        } else if (hidden || ops == OWN_OPS) {
             gs_render_event_ops(gs_past_merges(past), cursor->event, hidden ? &none : &change->delta, out);
         } else {
             error = publish(cursor, change, version, &vector, out, &correction);
@@ -156,7 +185,25 @@ static int write_change(const struct gs_event_cursor *cursor, const struct gs_ev
 }
 
 static bool shows(const struct gs_past_filter *filter, const struct gs_event_change *change) {
-    return filter == NULL || filter->covers(filter->context, change->aggregate_type, change->aggregate_id);
+    return filter == NULL ||
+           ((filter->type.length == 0 || gs_slice_compare(filter->type, change->aggregate_type) == 0) &&
+            (filter->id.length == 0 || gs_slice_compare(filter->id, change->aggregate_id) == 0) &&
+            filter->covers(filter->context, change->aggregate_type, change->aggregate_id));
+}
+
+static bool withholds_data(const struct gs_past_filter *filter, const struct gs_event *event) {
+    bool found = false;
+    for (uint32_t i = 0; filter != NULL && i < event->change_count && !found; i++) {
+        const struct gs_event_change *change = &event->changes[i];
+        found = withholds_reason(filter, change) ||
+                (!gs_type_is_internal(change->aggregate_type) &&
+                 !filter->covers(filter->context, change->aggregate_type, change->aggregate_id));
+    }
+    return found;
+}
+
+struct gs_slice gs_past_filter_detached(const struct gs_past_filter *filter, const struct gs_event *event) {
+    return withholds_data(filter, event) ? (struct gs_slice){0} : event->detached;
 }
 
 static void write_others(const struct gs_event *event, const struct gs_event_change *only,
@@ -176,7 +223,7 @@ static void write_others(const struct gs_event *event, const struct gs_event_cha
 
 static int write_one(const struct gs_event_cursor *cursor, const struct gs_event_change *only,
                      const struct gs_past_filter *filter, struct gs_buffer *out) {
-    int error = write_change(cursor, only, ops_of(cursor), out);
+    int error = write_change(cursor, only, ops_of(cursor, filter, only), out);
     gs_timers_write_changes(&only->delta, out);
     if (error == 0 && cursor->event->change_count > 1) {
         write_others(cursor->event, only, filter, out);
@@ -197,7 +244,7 @@ static int write_several(const struct gs_event_cursor *cursor, const struct gs_p
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
         if (shows(filter, &event->changes[i])) {
             gs_json_object(out, NULL);
-            error = write_change(cursor, &event->changes[i], ops_of(cursor), out);
+            error = write_change(cursor, &event->changes[i], ops_of(cursor, filter, &event->changes[i]), out);
             gs_timers_write_changes(&event->changes[i].delta, out);
             gs_json_end_object(out);
         }
@@ -244,7 +291,12 @@ int gs_event_cursor_write(const struct gs_event_cursor *cursor, const struct gs_
     gs_json_uint(out, "seq", event->seq);
     gs_json_clock(out, "timestamp", event->clock);
     gs_json_slice(out, "actor", event->actor);
-    gs_render_event_data(event, out);
+    if (withholds_data(filter, event)) {
+        gs_render_event_data(&(struct gs_event){0}, out);
+        gs_json_bool(out, "dataWithheld", true);
+    } else {
+        gs_render_event_data(event, out);
+    }
     gs_json_text(out, "signature", signature_status(past, record));
     gs_json_uint(out, "position", record->position);
     gs_json_end_object(out);

@@ -80,7 +80,13 @@ void gs_past_records_close(struct gs_past_records *records);
 struct gs_past_filter {
     bool (*covers)(const void *context, struct gs_slice type, struct gs_slice id);
     const void *context;
+    bool shows_reasons;       /* of bans */
+    struct gs_slice type, id; /* unless empty, the reader has asked only for such aggregates */
 };
+
+/* Returns the `data` and `metadata` of the event that the reader may see, which is nothing if the event has changed one
+ * of the game's aggregates that the filter does not cover. `filter` may be NULL. */
+struct gs_slice gs_past_filter_detached(const struct gs_past_filter *filter, const struct gs_event *event);
 
 /* "ORIGIN-SEQ": opaque to clients; unique, because an origin numbers its events. */
 void gs_past_event_id_write(const gs_origin *origin, uint64_t seq, struct gs_buffer *out);

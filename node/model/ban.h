@@ -8,10 +8,10 @@
 #define GS_NODE_MODEL_BAN_H
 
 #include "gossip/batch.h"
+#include "node/base/secret_types.h"
 
 #include <globalstate/memory.h>
 
-#define GS_BAN_TYPE "gs.ban"
 #define GS_BAN_MEMBER "ban" /* the register of a gs.ban aggregate that holds the decision */
 
 enum {

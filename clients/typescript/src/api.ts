@@ -260,6 +260,8 @@ export interface EventBatch {
 
 interface Past {
     dataErased?: boolean;
+    /** True if the token may not read `data` and `metadata`, or the reason of a ban. */
+    dataWithheld?: boolean;
     signature: "valid" | "invalid" | "unknown_key";
     position: number;
 }

@@ -64,8 +64,8 @@ static int describe(struct gs_core *core, const struct gs_comparison *c, const s
     if (error == 0 && item->there_in_full) {
         error = gs_aggregate_decode(item->state.bytes, item->state.length, NULL, &theirs);
     }
-    /* A report does not need the scope admin, so it must not quote the source of an action, or a seed. */
-    const bool is_secret = gs_type_is_secret(gs_slice_make(item->name, strcspn(item->name, "/")));
+    /* A report does not need the scope admin, so it must not quote the source of an action, a seed or a reason. */
+    const bool is_secret = gs_type_is_confidential(gs_slice_make(item->name, strcspn(item->name, "/")));
     if ((error == 0 && !is_secret) || error == GS_ENOMEM) {
         error = error == 0 ? gs_field_diff(ours, theirs, FIELDS_SHOWN, out) : error;
     } else {

@@ -49,7 +49,7 @@ function facts(event, current, link, names) {
     ["Revision", typeof revision === "string" && [h("code", null, revision), current && h("span", { class: "quiet" }, current.revision === revision ? " (in force)" : ` (${current.revision} is in force now)`)]],
     ["Arguments", value(args)], ["Result", value(result)],
     ["Cancels", isRollback && some(cancels, (id) => eventLink(String(id), h("code", null, String(id))))],
-    ["Data", event.dataErased ? "erased" : !isMap(event.data) ? value(event.data ?? undefined) : members({ ...rest, cancels: isRollback ? undefined : cancels })],
+    ["Data", event.dataErased ? "erased" : event.dataWithheld ? "withheld from this token" : !isMap(event.data) ? value(event.data ?? undefined) : members({ ...rest, cancels: isRollback ? undefined : cancels })],
     ["Metadata", members({ ...metadata, player: hasPlayer ? undefined : player, revision: typeof revision === "string" ? undefined : revision })]];
   return h("table", { class: "record", "data-key": "facts" }, h("tbody", null,
     rows.filter(([, content]) => content).map(([name, content]) => h("tr", null, h("th", { scope: "row" }, name), h("td", null, content)))));

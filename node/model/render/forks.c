@@ -126,7 +126,7 @@ static void write_event(struct decoded *decoded, const struct gs_import_rejectio
             gs_json_slice(out, "once", gs_delta_name(&event->changes[i].delta));
         }
         gs_json_name(out, "ops");
-        const bool is_secret = gs_type_is_secret(event->changes[i].aggregate_type);
+        const bool is_secret = gs_type_is_confidential(event->changes[i].aggregate_type);
         gs_delta_write_json(is_secret ? &(struct gs_delta){0} : &event->changes[i].delta, out);
         gs_timers_write_changes(&event->changes[i].delta, out);
         gs_json_end_object(out);

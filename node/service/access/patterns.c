@@ -1,6 +1,7 @@
 #include "node/service/access/patterns.h"
 
 #include "node/base/assertion.h"
+#include "node/base/secret_types.h"
 #include "node/service/request/json_walk.h"
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
@@ -19,7 +20,8 @@ int gs_patterns_require_type(const struct gs_principal *principal, struct gs_sli
 static bool names_barred_type(const struct gs_request *request) {
     const enum gs_pattern_policy policy = request->route->patterns;
     return (policy == GS_PATTERNS_AGGREGATE || policy == GS_PATTERNS_TYPE) &&
-           gs_principal_is_barred(request->principal, request->target.segments[1]);
+           gs_principal_is_barred(request->principal, request->target.segments[1]) &&
+           (gs_type_is_secret(request->target.segments[1]) || request->route->scopes != GS_SCOPE_EVENTS_READ);
 }
 
 int gs_patterns_admit(struct gs_request *request, struct gs_fault *fault) {
@@ -29,7 +31,8 @@ int gs_patterns_admit(struct gs_request *request, struct gs_fault *fault) {
     struct gs_slice id = {0};
     int error = 0;
     if (principal != NULL && names_barred_type(request)) {
-        return gs_problem_set(&fault->problem, GS_EFORBIDDEN, NULL, "this type requires the scope admin");
+        return gs_problem_set(&fault->problem, GS_EFORBIDDEN, NULL, "this type requires the scope %s",
+                              gs_type_is_secret(request->target.segments[1]) ? "admin" : "audit:read");
     }
     if (principal == NULL || !principal->limited) {
         return 0;
@@ -37,7 +40,8 @@ int gs_patterns_admit(struct gs_request *request, struct gs_fault *fault) {
     switch (request->route->patterns) {
     case GS_PATTERNS_AGGREGATE:
         error = gs_request_aggregate(request, &type, &id, fault);
-        return error != 0 || gs_principal_covers(principal, type, id) ? error : reject(type, id, &fault->problem);
+        return error != 0 || gs_principal_covers_events(principal, type, id) ? error
+                                                                             : reject(type, id, &fault->problem);
     case GS_PATTERNS_TYPE:
         error = gs_request_aggregate(request, &type, NULL, fault);
         return error != 0 || gs_principal_covers_prefix(principal, type, gs_query_text(request, "prefix"))

@@ -25,16 +25,11 @@ bool gs_feed_place_parse(struct gs_slice text, struct gs_feed_place *ret_place) 
 static bool is_wanted(const void *context, const struct gs_event_cursor *cursor) {
     const struct gs_feed *feed = context;
     const struct gs_event *event = cursor->event;
+    const struct gs_past_filter filter = gs_look_filter(feed->request);
     return (feed->actor.length == 0 || gs_actor_has_name(event->actor, feed->actor)) &&
-           (feed->subject.length == 0 || gs_actor_owns_event(event->actor, event->detached, feed->subject)) &&
+           (feed->subject.length == 0 ||
+            gs_actor_owns_event(event->actor, gs_past_filter_detached(&filter, event), feed->subject)) &&
            (feed->known == NULL || gs_causal_token_seq(feed->known, &cursor->record->head.origin) < event->seq);
-}
-
-static bool covers(const void *context, struct gs_slice type, struct gs_slice id) {
-    const struct gs_feed *feed = context;
-    return (feed->type.length == 0 || gs_slice_compare(feed->type, type) == 0) &&
-           (feed->id.length == 0 || gs_slice_compare(feed->id, id) == 0) &&
-           gs_principal_covers(feed->request->principal, type, id);
 }
 
 static int pass_event(void *context, const struct gs_event_cursor *cursor) {
@@ -49,7 +44,9 @@ static int pass_event(void *context, const struct gs_event_cursor *cursor) {
 /* Only an aggregate's own shard accepts its id as a filter, so that feed includes the events that it shares with
  * another successor. */
 int gs_feed_write(struct gs_feed *feed, uint64_t last, struct gs_fault *fault) {
-    const struct gs_past_filter filter = {.covers = covers, .context = feed};
+    struct gs_past_filter filter = gs_look_filter(feed->request);
+    filter.type = feed->type;
+    filter.id = feed->id;
     struct gs_event_cursor *cursor = &feed->cursor;
     struct gs_feed_place *place = &feed->place;
     const bool is_far = last > place->position && last - place->position >= RECORDS_MAX;

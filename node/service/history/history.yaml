@@ -143,6 +143,12 @@ PastEvent:
     stateOmitted: {$ref: "#/components/schemas/StateOmitted"}
     erased: {type: boolean, description: "True if the aggregate has been erased. `ops` is then empty."}
     dataErased: {type: boolean, description: "True if the event's `data` and `metadata` have been erased."}
+    dataWithheld:
+      type: boolean
+      description: >-
+        True if the token may not read the event's `data` and `metadata`, because the event also changed an aggregate
+        outside the token's patterns. In the event of a ban, it means that the reason is empty, because the token lacks
+        the scope `audit:read`.
     alsoChanged:
       type: array
       description: The other aggregates that this event changed. Only aggregates that the token covers are listed.
@@ -170,6 +176,7 @@ PastEventOverSeveral:
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}
     dataErased: {type: boolean}
+    dataWithheld: {type: boolean}
     signature: {$ref: "#/components/schemas/Signature"}
     position: {$ref: "#/components/schemas/Count"}
 PastState:

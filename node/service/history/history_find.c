@@ -29,27 +29,23 @@ struct search {
     struct gs_buffer *out;
 };
 
-static bool covers(const void *context, struct gs_slice type, struct gs_slice id) {
-    const struct search *search = context;
-    struct gs_slice wanted = search->question.aggregate_type;
-    return (wanted.length == 0 || gs_slice_compare(wanted, type) == 0) &&
-           gs_principal_covers(search->request->principal, type, id);
-}
-
 static bool is_wanted(const void *context, const struct gs_event_cursor *cursor) {
     const struct search *search = context;
     const struct gs_finder_question *question = &search->question;
     const struct gs_event *event = cursor->event;
+    const struct gs_past_filter filter = gs_look_filter(search->request);
     uint64_t ms = gs_hlc_ms(event->clock);
     return ms >= question->from_ms && ms <= question->to_ms &&
            (search->actor.length == 0 || gs_actor_has_name(event->actor, search->actor)) &&
-           (search->subject.length == 0 || gs_actor_owns_event(event->actor, event->detached, search->subject)) &&
+           (search->subject.length == 0 ||
+            gs_actor_owns_event(event->actor, gs_past_filter_detached(&filter, event), search->subject)) &&
            (question->event_type.length == 0 || gs_slice_compare(question->event_type, event->event_type) == 0);
 }
 
 /* If the page is full, the next page begins at this event. */
 static int show_event(struct search *search) {
-    const struct gs_past_filter filter = {.covers = covers, .context = search};
+    struct gs_past_filter filter = gs_look_filter(search->request);
+    filter.type = search->question.aggregate_type;
     size_t length = search->out->length;
     bool shown = false;
     int error = gs_event_cursor_write(&search->cursor, &filter, search->out, &shown);

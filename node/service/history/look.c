@@ -64,11 +64,16 @@ int gs_look_settle(const struct gs_request *request, const struct gs_look *look,
 }
 
 static bool covers(const void *context, struct gs_slice type, struct gs_slice id) {
-    return gs_principal_covers(context, type, id);
+    return gs_principal_covers_events(context, type, id);
+}
+
+struct gs_past_filter gs_look_filter_of(const struct gs_principal *principal) {
+    return (struct gs_past_filter){
+        .covers = covers, .context = principal, .shows_reasons = gs_principal_has(principal, GS_SCOPE_AUDIT_READ)};
 }
 
 struct gs_past_filter gs_look_filter(const struct gs_request *request) {
-    return (struct gs_past_filter){.covers = covers, .context = request->principal};
+    return gs_look_filter_of(request->principal);
 }
 
 int gs_look_gone(const struct gs_look *look, struct gs_slice type, struct gs_slice id, struct gs_fault *fault) {

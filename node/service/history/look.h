@@ -40,5 +40,6 @@ int gs_catch_volatile(struct gs_request *request, struct gs_slice type, struct g
 
 /* What the request's principal may see. */
 struct gs_past_filter gs_look_filter(const struct gs_request *request);
+struct gs_past_filter gs_look_filter_of(const struct gs_principal *principal);
 
 #endif

@@ -4,6 +4,7 @@
 #include "node/base/clock.h"
 #include "node/model/event_types.h"
 #include "node/model/render/event_changes.h"
+#include "node/service/history/look.h"
 #include "node/service/subscriptions/expiries.h"
 #include "node/service/subscriptions/losses.h"
 
@@ -131,12 +132,9 @@ int gs_queue_find(struct gs_queue *queue, const gs_origin *origin, uint64_t seq)
     return error != 0 ? error : note_damage(queue, gs_event_cursor_find(&queue->cursor, origin, seq));
 }
 
-static bool covers(const void *context, struct gs_slice type, struct gs_slice id) {
-    return gs_principal_covers(context, type, id);
-}
-
 int gs_queue_write_event(const struct gs_queue *queue, const struct gs_principal *who, struct gs_buffer *out) {
-    return gs_event_cursor_write(&queue->cursor, &(struct gs_past_filter){.covers = covers, .context = who}, out, NULL);
+    const struct gs_past_filter filter = gs_look_filter_of(who);
+    return gs_event_cursor_write(&queue->cursor, &filter, out, NULL);
 }
 
 /* An origin that has no name counts as selected, because delivery is at least once. */
