@@ -15,10 +15,16 @@ static void read_clocks(struct gs_reader *reader, struct gs_volatile_item *ret_i
         ret_item->clock = gs_read_uint(reader);
         return;
     }
-    const uint32_t count = gs_read_array(reader, 2);
+    const uint32_t count = gs_read_array(reader, 3);
     ret_item->access_clock = gs_read_uint(reader);
     ret_item->clock = gs_read_uint(reader);
-    if (count != 2 || ret_item->access_clock == 0 || ret_item->access_clock >= ret_item->clock) {
+    if (count == 3) {
+        ret_item->removals = gs_read_bin(reader, (size_t)(GS_VOLATILE_REMOVALS_MAX + 1) * GS_VOLATILE_REMOVAL_SIZE);
+    }
+    const bool is_whole = count == 3
+                              ? ret_item->removals.length % GS_VOLATILE_REMOVAL_SIZE == GS_VOLATILE_REMOVAL_SIZE / 2
+                              : count == 2 && ret_item->access_clock != 0;
+    if (!is_whole || ret_item->access_clock >= ret_item->clock) {
         gs_reader_fail(reader, GS_EFORMAT);
     }
 }
@@ -74,11 +80,14 @@ void gs_volatile_message_close(struct gs_volatile_message *message) {
 void gs_volatile_item_write(const struct gs_volatile_item *item, struct gs_buffer *out) {
     gs_write_str(out, item->type.bytes, item->type.length);
     gs_write_str(out, item->id.bytes, item->id.length);
-    if (item->access_clock != 0) {
-        gs_write_array(out, 2);
+    if (item->access_clock != 0 || item->removals.length > 0) {
+        gs_write_array(out, item->removals.length > 0 ? 3 : 2);
         gs_write_uint(out, item->access_clock);
     }
     gs_write_uint(out, item->clock);
+    if (item->removals.length > 0) {
+        gs_write_bin(out, item->removals.bytes, item->removals.length);
+    }
     gs_write_bin(out, item->origin.bytes, GS_ORIGIN_SIZE);
     gs_write_uint(out, item->version);
     gs_write_uint(out, item->left_ms);

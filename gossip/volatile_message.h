@@ -8,8 +8,10 @@
 #include <globalstate/hlc.h>
 
 enum {
-    GS_VOLATILE_ITEMS_MAX = 4096,                /* The most aggregates in one message. */
-    GS_VOLATILE_STATE_MAX = 128 * 1024,          /* The size limit of one encoded state, in bytes. */
+    GS_VOLATILE_ITEMS_MAX = 4096,       /* The most aggregates in one message. */
+    GS_VOLATILE_STATE_MAX = 128 * 1024, /* The size limit of one encoded state, in bytes. */
+    GS_VOLATILE_REMOVALS_MAX = 2048,    /* The most removals of players that a state carries. */
+    GS_VOLATILE_REMOVAL_SIZE = 16,
     GS_VOLATILE_TTL_MAX_MS = 24 * 60 * 60 * 1000 /* The longest time to live of a volatile state. */
 };
 
@@ -21,9 +23,10 @@ struct gs_volatile_item {
     /* The timestamp of a server's last change to which players may access the aggregate. Conflict resolution compares
      * it before `clock` and `origin`. It is less than `clock`, or 0 if it equals `clock`. */
     gs_hlc access_clock;
-    uint64_t version;      /* The number of writes that led to this state, at least 1. */
-    uint32_t left_ms;      /* The remaining time to live, as measured by the sender. */
-    struct gs_slice state; /* The state as GS_ENCODE_FULL, or empty if the aggregate was deleted. */
+    struct gs_slice removals; /* The recent removals of players that the state reflects, or empty. */
+    uint64_t version;         /* The number of writes that led to this state, at least 1. */
+    uint32_t left_ms;         /* The remaining time to live, as measured by the sender. */
+    struct gs_slice state;    /* The state as GS_ENCODE_FULL, or empty if the aggregate was deleted. */
 };
 
 struct gs_volatile_message {

@@ -23,13 +23,27 @@ def admits(rules: list[str], schema: Schema, state: State, identifier: str, play
     return any(map(matches, rules))
 
 
-def named_players(schema: Schema, state: State) -> list[list[str]]:
-    """The players that each pointer rule names."""
+def is_rejected(schema: Schema) -> bool:
+    """Whether a rule admits nobody, lets players undo a removal, or lets them overwrite each other's keys."""
     rules = schema.document.get("access", {})
-    lists = [rules.get("read", []), *(grant["who"] for grant in rules.get("write", {}).values())]
-    values = [lookup(state.document, schema.stored(pointer(rule))) for who in lists for rule in who if rule[0] == "/"]
-    return [sorted(name for name in (value if isinstance(value, (list, dict)) else [value]) if isinstance(name, str))
-            for value in values]
+    fields = schema.access_fields()
+
+    def endangers(pattern: Path, grant: dict[str, Any], field: Path) -> bool:
+        is_set = (schema.field(field) or {}).get("type") in ("set", "set_rw")
+        return all(a in ("*", b) for a, b in zip(pattern, field)) and bool(
+            set(grant["ops"]) - {"unset", *["remove"] * is_set})
+
+    def shares_keys(pattern: Path, grant: dict[str, Any]) -> bool:
+        kinds = [(schema.field(schema.stored(pointer(rule))) or {}).get("type") if rule[0] == "/" else rule
+                 for rule in grant["who"]]
+        return (*pattern, "*") in schema.fields and "set" in grant["ops"] and (
+            len(kinds) > 1 or kinds not in ([], ["id"], ["register"], [None]))
+
+    grants = [(schema.stored(pointer(text)), grant) for text, grant in rules.get("write", {}).items()]
+    return (any(schema.document.get("closed") and not schema.field(field) for field in fields)
+            or any(shares_keys(*grant) for grant in grants)
+            or not (schema.has_homes or schema.ttl) and any(
+                endangers(*grant, field) for grant in grants for field in fields))
 
 
 def may_read(schema: Schema, state: State, identifier: str, player: str) -> bool:

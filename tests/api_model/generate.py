@@ -3,7 +3,9 @@ import copy
 import random
 from typing import Any, Callable, Iterator, Optional
 
+from access import is_rejected
 from scenario import Scenario
+from schemas import Schema
 from session import Step
 from state import ABSENT
 from vocabulary import FIELDS, INDEXED, RULES, VALUE_RULES, WORDS, Op, Vocabulary, op
@@ -245,8 +247,13 @@ class Draws:
             return self.rng.sample(("/owner", "/name", "/items", "/bans", "id", "*"), 2)
 
         ops = [*PLAYER_OPS, "update"]
-        return {"read": rules(), "write": {path: {"who": rules(), "ops": self.rng.sample(ops, 9)} for path in
-                                           self.rng.sample(("", "/bag/*", *PLAYER_FIELDS), 4)}}
+        for _ in range(50 if self.rng.random() < 0.9 else 1):  # the node rejects most draws for a type without homes
+            drawn = {"read": rules(), "write": {path: {"who": rules(), "ops": self.rng.sample(ops, 9)} for path in
+                                                self.rng.sample(("", "/bag/*", *PLAYER_FIELDS), 4)}}
+            schema = self.world.schema(self.key)
+            if not is_rejected(Schema({**schema.document, "access": drawn}, schema)):
+                break
+        return drawn
 
     def any_schema_change(self) -> Steps:
         rng, kind = self.rng, type_of(self.any_key())

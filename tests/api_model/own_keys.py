@@ -21,6 +21,9 @@ def any_op(draws: Draws, sub: str) -> Op:
 
 def own_key_steps(draws: Draws) -> Steps:
     write = {path: {"who": [draws.rng.choice(("/items", "*"))], "ops": OPS} for path in PATHS}
+    schema = draws.world.schema(draws.key)
+    if not (schema.has_homes or schema.ttl):
+        write["/items/{me}"]["ops"] = ["unset", *["remove"] * bool(schema.field(("items",)))]
     yield from draws.schema(lambda document: document.update(access={"read": ["/items"], "write": write}))
     yield draws.step("patch", on=draws.key, ops=[op("add", "/items", value=OWN)])
     for sub in draws.rng.choices(SUBS, k=4):

@@ -81,6 +81,7 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
         judged = None if ops == DELETE or not (before.exists or after.exists) else after.document or {}
         prediction.violations[key] = rules.violations(schema, before.document, judged)
         prediction.violations[key] |= rules.unnamed_fields(schema, [] if ops == DELETE else editor.made)
+        prediction.violations[key] |= rules.displaced_maps(schema, before, editor.made)
         prediction.violations[key] |= rules.excess_gains(schema, before, after)
         prediction.violations[key] |= rules.oversized_elements(schema, before, editor.made)
         for path in schema.gain_paths() & {record.path for record in editor.made}:

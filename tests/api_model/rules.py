@@ -6,7 +6,7 @@ from outcomes import Skip
 import known
 from schemas import Schema
 from state import ABSENT, EXPIRY, Entry, Path, State, lookup
-from model import LIST, LOG, MVREGISTER, REMOVE_RW, SET, SET_RW, TYPES, UNSET, UPDATE
+from model import LIST, LOG, MAP, MVREGISTER, REGISTER, REMOVE_RW, SET, SET_RW, TYPES, UNSET, UPDATE
 from values import is_int, is_number, whole
 
 Document = Optional[dict[str, Any]]
@@ -30,6 +30,13 @@ def characters(value: Any) -> int:
     return sum(max(1, len(part)) if isinstance(part, str) else 1 + characters(part) for part in parts)
 
 
+def weight(value: Any) -> int:
+    """How far a value is from a string or `null`. A stored value may change as long as that does not grow."""
+    if value is ABSENT or value is None or isinstance(value, (str, dict)):
+        return 0
+    return 1 + characters(value)
+
+
 def broken_by(field: dict[str, Any], old: Any, new: Any, is_created: bool) -> Iterator[str]:
     if field.get("required") and new is ABSENT and (is_created or old is not ABSENT):
         yield "required"
@@ -45,6 +52,9 @@ def broken_by(field: dict[str, Any], old: Any, new: Any, is_created: bool) -> It
         yield "maxSize"
     if exceeds(field.get("maxLength"), *(characters(each) if field["type"] == "register" and isinstance(each, list)
                                          else size(each, (str,)) for each in (old, new))):
+        yield "maxLength"
+    if field["type"] == "register" and "maxLength" in field and not field.keys() & {"value", "maxBytes"} and (
+            weight(new) > weight(old)):
         yield "maxLength"
     if field.get("value") == "integer" and new is not ABSENT and not is_int(whole(new)):
         yield "value"
@@ -111,6 +121,13 @@ def merged_violations(schema: Schema, before: State, after: State) -> set[tuple[
     return {("type", path) for path in mistyped} | excess_gains(schema, before, after) | {
         (rule, path) for rule, path in violations(schema, before.document, after.document)
         if path not in mistyped or rule in ("immutable", "transitions")}
+
+
+def displaced_maps(schema: Schema, before: State, records: list[Entry]) -> set[tuple[str, Path]]:
+    """A field from before the schema keeps its type, unless it is a register."""
+    return {("type", record.path) for record in records if record.kind in TYPES.values() and record.kind != MAP
+            and schema.is_map(record.path) and not schema.field(record.path)
+            and (record.kind == REGISTER or before.shown(record.path) != record.kind)}
 
 
 def unnamed_fields(schema: Schema, records: list[Entry]) -> set[tuple[str, Path]]:

@@ -1,4 +1,5 @@
 """The `schema` step, which sets or deletes a type's schema."""
+import access
 from outcomes import Skip, expect
 from schemas import Schema
 from session import Session, Step, expect_refusal, expect_status
@@ -35,6 +36,9 @@ def set_schema(session: Session, step: Step) -> None:
     kind, region, world = step["type"], step["in"], session.world
     new, path = next_schema(session, step), "/schema/" + session.name(kind)
     answer = session.regions.call(region, "PUT" if step["schema"] else "DELETE", path, step["schema"])
+    if access.is_rejected(new):
+        expect_refusal("schema", answer.status, answer.json, ["invalid_argument"])
+        return
     if new.ttl != world.schemas[kind].ttl and any(world.state(key, region).exists for key in session.keys_of(kind)):
         expect_refusal("schema", answer.status, answer.json if answer.body else {}, ["volatile_type"])
         return

@@ -32,6 +32,21 @@ class Schema:
         """An exact name goes before `*`."""
         return self.fields.get(path) or self.fields.get((*path[:-1], "*")) if path else None
 
+    def is_map(self, path: Path) -> bool:
+        """As declared, or as the rules for its members imply."""
+        field = self.field(path)
+        return field["type"] == "map" if field else bool(path) and any(
+            each[:len(path)] == path for each in self.fields)
+
+    def without_null_maps(self, path: Path, value: Any) -> Any:
+        return {name: self.without_null_maps((*path, name), member) for name, member in value.items()
+                if member is not None or not self.is_map((*path, name))} if isinstance(value, dict) else value
+
+    def access_fields(self) -> list[Path]:
+        rules = self.document.get("access", {})
+        lists = [rules.get("read", []), *(grant["who"] for grant in rules.get("write", {}).values())]
+        return [self.stored(pointer(rule)) for who in lists for rule in who if rule[0] == "/"]
+
     def initial_paths(self) -> list[Path]:
         return [path for path, field in self.fields.items() if "initial" in field]
 
@@ -48,4 +63,4 @@ class Schema:
         stored = {self.aliases.get(name, name): value for name, value in document.items()}
         if len(stored) < len(document):
             raise Skip("a document has one field under two names")
-        return stored
+        return dict(self.without_null_maps((), stored))

@@ -106,6 +106,8 @@ class Vocabulary:
     def change(self, field: str) -> list[Op]:
         rng, kind, path, now = self.rng, FIELDS[field], self.any_name(field), self.current(field)
         chance = rng.random()
+        if chance < 0.1 and field.startswith("/bag/"):
+            return [op("set", "/bag", value=rng.choice((None, None, 5)))]
         if chance < 0.07:
             return [op("unset", path if chance < 0.06 else "/bag")]
         if chance < 0.09:  # an operation of another type

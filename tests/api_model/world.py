@@ -4,7 +4,7 @@ import zlib
 from dataclasses import dataclass, field
 from typing import Collection, Iterable, Iterator, Optional
 
-import known
+import removals
 from editor import Editor
 from invariants import Intent
 from outcomes import Skip, Undetermined
@@ -45,6 +45,7 @@ class Event:
     schemas: dict[str, Schema] = field(default_factory=dict)  # that applied to them
     # By volatile aggregate with a pointer rule: the clock of its creation or of a server's last change of its players.
     access_clocks: dict[str, float] = field(default_factory=dict)
+    removed: dict[str, removals.Removals] = field(default_factory=dict)  # that the new state reflects
     # By aggregate and key: the number of the step that set the timer, or None if the event cancels it.
     timers: dict[tuple[str, str], Optional[int]] = field(default_factory=dict)
     withdraws: frozenset["Event"] = frozenset()  # expiries that have only hidden the aggregate; see expiries.py
@@ -154,7 +155,26 @@ class World:
         self.all_act = all_act
         self.groups, self.events_when_linked, self.regrouped_at = groups, len(self.events), time.time()
         for group in groups:
+            rivals = {key: {event for region in group for event in self.history(key, self.known[region])[-1:]}
+                      for key in KEYS if self.schema(key).ttl}
             self.known.update(dict.fromkeys(group, frozenset().union(*(self.known[region] for region in group))))
+            for key, events in rivals.items():
+                self.merge_removals(key, group[0], sorted(events, key=lambda event: event.rank(key), reverse=True))
+
+    def merge_removals(self, key: str, region: str, rivals: list[Event]) -> None:
+        """`rivals` are the last states of a volatile aggregate in regions that meet, beginning with the winner."""
+        own = rivals[0].removed.get(key, {}) if rivals else {}
+        losers = [each for each in rivals[1:] if removals.missing(own, each.removed.get(key, {}))]
+        if losers and rivals[2:]:
+            raise Undetermined("the order in which three regions merge their removals is unspecified")
+        for loser in losers:
+            winner, other = State(rivals[0].changes[key]), loser.removed[key]
+            editor = self.editor(winner, Schema(), region)
+            editor.run(list(removals.corrections(self.schema(key), winner, State(loser.changes[key]), own, other)))
+            self.add(Event("merge", region, self.clock, self.known[region],
+                           {key: editor.view.records if editor.view.exists else []},
+                           access_clocks={key: rivals[0].rank(key)[0]},
+                           removed={key: {**own, **removals.missing(own, other)}}))
 
     def expiries(self) -> Iterator[tuple[Interval, str, str]]:
         """The expiry time of each aggregate that has one, with the aggregate and one region, for each group."""
@@ -172,10 +192,9 @@ class World:
         if self.schema(key).ttl:
             last = self.history(key, self.known[region])[-1]
             if not self.is_linked and last.access_clocks.get(key) in (each.clock for each in self.since_separation()):
-                raise Undetermined(known.reason("volatile_removal_expires_unreplicated",
-                                                "a change of the players expired before all regions had it"))
+                raise Undetermined("whether a state survives an expired change of the players is unspecified")
             self.add(Event("expiry", region, last.clock + 0.5, self.known[region], {key: []},
-                           access_clocks=last.access_clocks))
+                           access_clocks=last.access_clocks, removed=last.removed))
             return
         editor = self.editor(before, Schema(), region)
         editor.remove_all()

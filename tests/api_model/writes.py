@@ -3,6 +3,7 @@ import time
 from typing import Any, Optional
 
 import access
+import removals
 import audits
 import duplicates
 import entry_ids
@@ -372,9 +373,12 @@ class Write:
     def set_access_clock(self, key: str, event: Event) -> None:
         """A server's change of the players of a volatile aggregate wins over concurrent writes (docs/players.md)."""
         state, history = self.world.state(key, self.region), self.world.history(key, self.world.known[self.region])
-        old, new = (access.named_players(self.world.schema(key), each) for each in (state, State(event.changes[key])))
-        if not old:
+        old, new = (removals.players(self.world.schema(key), each) for each in (state, State(event.changes[key])))
+        if not self.world.schema(key).access_fields():
             return
+        earlier = history[-1].removed.get(key, {}) if history else {} if "player" in self.step else {
+            removals.CREATION: event.clock}
+        event.removed[key] = {**earlier, **dict.fromkeys(old - new, event.clock)}
         inherits = history and ("player" in self.step or old == new)
         if inherits and not state.exists and not self.world.is_linked:
             raise Undetermined("the rank of a volatile aggregate that a separated region created again is unspecified")

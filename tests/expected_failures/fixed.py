@@ -761,3 +761,18 @@ def concurrent_compensations_leave_zero_counter(stage):
             stage.write(op("add", "/items", value=item), *[earn(3)] * (item in "cd"), region=region)
             next_timestamp()
     wait_for_progress("the counter is removed", lambda: stage.state() == {"name": "ada", "items": ["a", "b"]})
+
+
+@slow_script
+def volatile_removal_expires_unreplicated(stage):
+    def refresh():
+        stage.write(earn(1), region="us")
+
+    stage.declare({}, lifetime={"kind": "volatile", "ttlSeconds": 6}, access={"read": ["/players"]})
+    stage.write(op("add", "/players", value="ada"), op("add", "/players", value="bob"))
+    wait_for_progress("us has the players", lambda: stage.send("GET", stage.path, region="us").status == 200)
+    with stage.partition():
+        stage.write(op("remove", "/players", value="bob"))
+        wait_for_progress("the state expires in eu", lambda: refresh() or stage.send("GET", stage.path).status == 404)
+    wait_for_progress("eu has the state of us", lambda: refresh() or stage.send("GET", stage.path).status == 200)
+    expect([player for player in stage.state().get("players", []) if player == "bob"], [])

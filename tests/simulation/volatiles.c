@@ -3,7 +3,9 @@
  * same, and then nothing.
  *
  * In one more aggregate, the lobby, a server at the first node replaces the only member again and again, while that
- * member writes at every node. A member who was replaced at a node must never return there. */
+ * member writes at every node, and in some worlds servers at other nodes replace a guest. A member who was replaced at
+ * a node must never return there. */
+#include "node/core/peers/forms.h"
 #include "node/core/storage.h"
 #include "node/core/write/write.h"
 #include "tests/simulation/checks.h"
@@ -19,7 +21,9 @@ enum {
     EVERY_MS = 50,   /* between two writes */
     LOST_MS = 18000, /* by then it was noticed that the last message of a link is lost, and said again */
     IDS = 3,
-    MEMBER_SIZE = 24
+    MEMBER_SIZE = 24,
+    TIME_BITS = 24,
+    TIME_MASK = (1 << TIME_BITS) - 1
 };
 
 static const struct gs_slice type = {(const uint8_t *)"spot", 4};
@@ -36,7 +40,8 @@ struct sim_volatile_write {
 /* The type's schema, by the first node, until it is there. */
 static void declare(struct sim_world *world, struct sim_node *node) {
     static const char schema[] = "[{\"fields\":{},\"lifetime\":{\"kind\":\"volatile\",\"ttlSeconds\":60},"
-                                 "\"access\":{\"write\":{\"/at\":{\"who\":[\"/member\"],\"ops\":[\"set\"]}}}}]";
+                                 "\"access\":{\"read\":[\"/guest\"],"
+                                 "\"write\":{\"/at\":{\"who\":[\"/member\"],\"ops\":[\"set\"]}}}}]";
     const struct gs_core *core = node->core;
     struct gs_buffer value = {0};
     struct gs_problem problem;
@@ -61,8 +66,8 @@ static void declare(struct sim_world *world, struct sim_node *node) {
     sim_node_step(world, node, &(struct gs_core_event){.type = GS_CORE_TICK});
 }
 
-/* A member's name is a number: the epoch of the first node in its upper half, and the time at which it joined in the
- * lower. 0 if the node has no lobby. */
+/* A member's name is a number of three parts: the epoch of the first node, the time at which it joined, and that time
+ * of the member of the same epoch whom it replaced. 0 if the node has no lobby. */
 static uint64_t member_at(const struct sim_node *node) {
     const struct gs_volatile_cell *cell = node->core != NULL ? gs_volatile_find(node->core, type, lobby) : NULL;
     struct gs_buffer value = {0};
@@ -75,12 +80,26 @@ static uint64_t member_at(const struct sim_node *node) {
     return strtoull(name, NULL, 10);
 }
 
-/* A restart or an expiry loses the state that records a removal. */
+static bool has_guests(const struct sim_world *world) {
+    return world->plan.chaos_ms % 2 == 0;
+}
+
+static uint64_t name_successor(const struct sim_world *world, const struct sim_node *node) {
+    const uint64_t member = member_at(node);
+    const uint64_t replaced = member >> 2 * TIME_BITS == node->epoch ? member >> TIME_BITS & TIME_MASK : 0;
+    return (node->epoch << TIME_BITS | world->now_ms) << TIME_BITS | replaced;
+}
+
+/* A restart loses the state that records a removal. A change of the guest can bring back a member whom nobody has
+ * removed, because it wins against the member's successor as a whole. */
 static void check_removals(struct sim_world *world) {
     for (uint32_t i = 0; i < world->plan.nodes && world->now_ms < TTL_MS; i++) {
         struct sim_node *node = &world->nodes[i];
         const uint64_t member = member_at(node);
-        if (member != 0 && member < node->lobby_member && member >> 32 == node->lobby_member >> 32 &&
+        const bool was_removed = has_guests(world)
+                                     ? (member >> TIME_BITS & TIME_MASK) == (node->lobby_member & TIME_MASK)
+                                     : member < node->lobby_member;
+        if (member != 0 && was_removed && member >> 2 * TIME_BITS == node->lobby_member >> 2 * TIME_BITS &&
             node->lobby_epoch == node->epoch) {
             sim_fail(world, "volatile: a member who was removed has returned at node %u", i);
         }
@@ -89,14 +108,24 @@ static void check_removals(struct sim_world *world) {
     }
 }
 
+static bool all_merge_removals(const struct sim_world *world) {
+    bool all = true;
+    for (uint32_t i = 0; i < world->plan.nodes && all; i++) {
+        const struct gs_core *core = world->nodes[i].core;
+        all = core != NULL && gs_forms_may_write(core, GS_FORM_ANSWERS) && gs_volatile_ttl_ms(core, type) > 0;
+    }
+    return all;
+}
+
 /* Turns the change into one of the lobby. `second` is the place for another operation. */
 static void write_lobby(struct sim_world *world, const struct sim_node *node, struct gs_command *command,
                         struct gs_write_change *change, struct gs_op *second) {
-    static const struct gs_slice field = {(const uint8_t *)"member", 6};
-    const bool replaces = node->index == 0 && sim_chance(&world->rng, 30);
+    static const struct gs_slice fields[] = {{(const uint8_t *)"member", 6}, {(const uint8_t *)"guest", 5}};
+    const bool replaces = node->index == 0 ? sim_chance(&world->rng, 30)
+                                           : has_guests(world) && world->now_ms % 3 == 0 && member_at(node) != 0 &&
+                                                 all_merge_removals(world);
     char *name = gs_arena_alloc(&command->arena, MEMBER_SIZE);
-    snprintf(name, MEMBER_SIZE, "%llu",
-             (unsigned long long)(replaces ? node->epoch << 32 | world->now_ms : member_at(node)));
+    snprintf(name, MEMBER_SIZE, "%llu", (unsigned long long)(replaces ? name_successor(world, node) : member_at(node)));
     change->aggregate_id = lobby;
     change->kind = GS_WRITE_OPS;
     if (!replaces) {
@@ -107,7 +136,7 @@ static void write_lobby(struct sim_world *world, const struct sim_node *node, st
     gs_write_str(&value, name, strlen(name));
     *second =
         (struct gs_op){.kind = GS_OP_SET,
-                       .path = {.depth = 1, .names = &field},
+                       .path = {.depth = 1, .names = &fields[node->index != 0]},
                        .value = gs_slice_make(gs_arena_copy(&command->arena, value.bytes, value.length), value.length)};
     gs_buffer_close(&value);
     change->op_count = 2;
@@ -196,9 +225,11 @@ void sim_volatile_look(struct sim_world *world) {
         const struct gs_core *core = world->nodes[i].core;
         for (const struct gs_volatile_cell *cell = core != NULL ? core->volatiles->oldest : NULL; cell != NULL;
              cell = cell->newer) {
+            /* Each removal can cause one merge, which sends the remaining time on its way again. */
+            const uint64_t trips = 1 + (has_guests(world) ? cell->removals.length / GS_VOLATILE_REMOVAL_SIZE : 0);
             if (cell->aggregate != NULL && cell->until_mono_ms > world->now_ms &&
                 sim_judges(world, SIM_CHECK_VOLATILE, NULL) &&
-                written_ms(cell) + TTL_MS + ways_ms < cell->until_mono_ms) {
+                written_ms(cell) + TTL_MS + trips * ways_ms < cell->until_mono_ms) {
                 sim_fail(world, "volatile: node %u is to show %s until %llu ms, written at %llu ms", i, cell->name,
                          (unsigned long long)cell->until_mono_ms, (unsigned long long)written_ms(cell));
             }

@@ -78,6 +78,7 @@ static void make_volatile(struct gs_buffer *out) {
                                           .clock = GS_SEQ_MAX,
                                           .origin = {{7}},
                                           .access_clock = 9,
+                                          .removals = gs_slice_make("floor...key.....clock...", 24),
                                           .version = 3,
                                           .left_ms = GS_VOLATILE_TTL_MAX_MS,
                                           .state = gs_slice_make("xyz", 3)};

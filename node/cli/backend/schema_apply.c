@@ -111,14 +111,16 @@ static bool is_only_full(const struct gs_schema_client *client) {
     return client->answer.status == 422 && strstr(client->error, "there are already") != NULL;
 }
 
-/* Only a stored revision may say "expiry":"prompt", so a rollback tries its schemas without that member. */
+/* A stored revision may have an `expiry` or `access` that a new schema may not. Neither affects the contradictions, so
+ * a rollback tries its schemas without them. */
 static bool try_file(struct gs_schema_client *client, struct gs_schema_file file, bool rolls_back) {
     struct gs_buffer rest = {0};
-    if (rolls_back && file.kind == GS_FILE_TYPE && gs_map_get(file.definition, "expiry").length > 0) {
+    if (rolls_back && file.kind == GS_FILE_TYPE) {
         struct gs_items items = gs_items_of(file.definition);
-        gs_write_map(&rest, items.left - 1);
+        gs_write_map(&rest, items.left - (gs_map_get(file.definition, "expiry").length > 0) -
+                                (gs_map_get(file.definition, "access").length > 0));
         while (gs_items_next(&items)) {
-            if (!gs_slice_is(items.name, "expiry")) {
+            if (!gs_slice_is(items.name, "expiry") && !gs_slice_is(items.name, "access")) {
                 gs_write_str(&rest, items.name.bytes, items.name.length);
                 gs_buffer_append(&rest, items.value.bytes, items.value.length);
             }

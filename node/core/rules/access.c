@@ -1,6 +1,8 @@
 #include "node/core/rules/access.h"
 
 #include "node/base/id_subjects.h"
+#include "node/base/items.h"
+#include "node/core/peers/joining.h"
 #include "node/core/replica.h"
 #include "node/core/rules/readers.h"
 #include "node/core/rules/rules.h"
@@ -430,6 +432,46 @@ static int check_ops(const struct subject *subject, const struct gs_write_change
                                     "a player's write needs an operation that the access rules of the type allow");
 }
 
+/* Returns a field that a rule names, and in which the operation could undo a concurrent removal, or NULL. */
+static const struct gs_path *find_endangered(const struct subject *subject, const struct gs_op *op) {
+    const struct gs_schema *schema = &subject->rules->schema;
+    struct gs_slice names[2][GS_PATH_DEPTH_MAX];
+    const struct gs_path written = gs_access_resolve(schema, subject->aggregate, &op->path, names[0]);
+    const struct gs_path *field = NULL;
+    for (uint32_t i = 0; op->kind != GS_OP_REQUIRE && (field = gs_access_field(&subject->rules->access, i)) != NULL;
+         i++) {
+        const struct gs_path stored = gs_access_resolve(schema, subject->aggregate, field, names[1]);
+        bool overlaps = true;
+        for (uint32_t j = 0; overlaps && j < written.depth && j < stored.depth; j++) {
+            overlaps = gs_slice_compare(written.names[j], stored.names[j]) == 0;
+        }
+        if (overlaps && gs_access_may_restore(schema, field, gs_characters_of(gs_op_name((int)op->kind)))) {
+            return field;
+        }
+    }
+    return NULL;
+}
+
+/* Only a stored schema can allow such a write, because a deployment rejects it. */
+static int check_removals(const struct gs_core *core, const struct subject *subject,
+                          const struct gs_write_change *change, struct gs_problem *problem) {
+    const bool is_safe = subject->rules->at_home || subject->rules->volatile_ttl_ms > 0;
+    for (uint32_t i = 0; !is_safe && i < change->op_count; i++) {
+        const struct gs_path *field = find_endangered(subject, &change->ops[i]);
+        if (field != NULL && gs_joining_has_others(core)) {
+            struct gs_buffer pointer = {0};
+            gs_path_write(field, &pointer);
+            (void)gs_problem_set(problem, GS_EACCESS, "/ops",
+                                 "players cannot write \"%.*s\", because it grants access, and the write could undo a "
+                                 "removal in another region: the type's schema needs \"writes\":\"home\"",
+                                 (int)(pointer.length < 64 ? pointer.length : 64), (const char *)pointer.bytes);
+            gs_buffer_close(&pointer);
+            return GS_EACCESS;
+        }
+    }
+    return 0;
+}
+
 int gs_access_admit_write(const struct gs_core *core, struct gs_command *command, uint32_t index) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     if (command->player.length == 0 || command->request.write.call != NULL) {
@@ -448,5 +490,6 @@ int gs_access_admit_write(const struct gs_core *core, struct gs_command *command
     subject.compared = &(uint64_t){0};
     result->may_read = may_read(&subject);
     result->error = check_ops(&subject, change, result);
+    result->error = result->error != 0 ? result->error : check_removals(core, &subject, change, &result->problem);
     return result->error;
 }

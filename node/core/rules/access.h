@@ -60,6 +60,11 @@ bool gs_access_path_has_me(const struct gs_path *path);
  * select the player's own member. */
 bool gs_access_type_has_members(int type);
 
+/* Returns the field with this index among those that the rules of `read` and `who` name, or NULL after the last. */
+const struct gs_path *gs_access_field(const struct gs_access *access, uint32_t index);
+/* True if the operation `name`, at or below a field that a rule names, can undo a concurrent removal of a player. */
+bool gs_access_may_restore(const struct gs_schema *schema, const struct gs_path *field, struct gs_slice name);
+
 /* Returns the path under which `aggregate` stores `field`, which can differ if the schema has renamed the field. The
  * result borrows from `names` and `field`. */
 struct gs_path gs_access_resolve(const struct gs_schema *schema, const struct gs_aggregate *aggregate,

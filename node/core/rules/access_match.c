@@ -8,6 +8,21 @@
 
 #include <string.h>
 
+const struct gs_path *gs_access_field(const struct gs_access *access, uint32_t index) {
+    const struct gs_access_list *list = &access->read;
+    for (uint32_t i = 0; index >= list->field_count && i < access->write_count; i++) {
+        index -= list->field_count;
+        list = &access->writes[i].who;
+    }
+    return index < list->field_count ? &list->fields[index] : NULL;
+}
+
+bool gs_access_may_restore(const struct gs_schema *schema, const struct gs_path *field, struct gs_slice name) {
+    const struct gs_schema_field *declared = gs_schema_find(schema, field);
+    const bool is_set = declared != NULL && gs_access_type_has_members((int)declared->type);
+    return !gs_slice_is(name, "unset") && !(is_set && gs_slice_is(name, "remove"));
+}
+
 struct gs_path gs_access_resolve(const struct gs_schema *schema, const struct gs_aggregate *aggregate,
                                  const struct gs_path *field, struct gs_slice names[GS_PATH_DEPTH_MAX]) {
     const struct gs_rename *rename = field->depth > 0 ? gs_schema_rename(schema, field->names[0]) : NULL;

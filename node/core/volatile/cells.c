@@ -1,6 +1,9 @@
 #include "gossip/identity.h"
+#include "gossip/volatile_message.h"
 #include "node/core/exchange/update.h"
 #include "node/core/index/indexes.h"
+#include "node/core/peers/clocks.h"
+#include "node/core/peers/joining.h"
 #include "node/core/replica.h"
 #include "node/core/rules/readers.h"
 #include "node/core/rules/rules.h"
@@ -15,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1 };
+enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1, RECHECK_MS = 5000, SETTLE_MS = 30000 };
 
 const gs_origin gs_volatile_writer = {{0}};
 
@@ -72,6 +75,12 @@ static void become_newest(struct gs_volatile *all, struct gs_volatile_cell *cell
     all->newest = cell;
 }
 
+void gs_volatile_send_soon(struct gs_core *core) {
+    if (core->volatiles->send_mono_ms == 0) {
+        core->volatiles->send_mono_ms = core->mono_ms + GS_VOLATILE_BUNDLE_MS;
+    }
+}
+
 void gs_volatile_adopt(struct gs_core *core, struct gs_volatile_cell *cell) {
     leave_list(core->volatiles, cell);
     become_newest(core->volatiles, cell);
@@ -82,7 +91,7 @@ void gs_volatile_adopt(struct gs_core *core, struct gs_volatile_cell *cell) {
 static void count_bytes(struct gs_volatile *all, struct gs_volatile_cell *cell) {
     size_t state = cell->aggregate != NULL ? gs_aggregate_bytes(cell->aggregate) : 0;
     all->bytes -= cell->bytes;
-    cell->bytes = sizeof *cell + cell->entry.key.length + state;
+    cell->bytes = sizeof *cell + cell->entry.key.length + state + cell->removals.length;
     all->bytes += cell->bytes;
 }
 
@@ -162,6 +171,8 @@ int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struc
     cell->from = state->from;
     cell->until_mono_ms = until_mono_ms;
     gs_buffer_close(&cell->sent);
+    gs_buffer_close(&cell->removals);
+    gs_buffer_append(&cell->removals, state->removals.bytes, state->removals.length);
     count_bytes(all, cell);
     leave_list(all, cell);
     become_newest(all, cell);
@@ -193,6 +204,7 @@ static int remove_first(struct gs_volatile *all, struct gs_update *update) {
     all->bytes -= cell->bytes;
     gs_aggregate_free(cell->aggregate);
     gs_buffer_close(&cell->sent);
+    gs_buffer_close(&cell->removals);
     cell->newer = all->gone;
     all->gone = cell;
     return unpublish(cell, update);
@@ -206,13 +218,59 @@ static void free_removed(struct gs_volatile *all) {
     }
 }
 
+gs_hlc gs_volatile_settled(const struct gs_core *core) {
+    const uint64_t since_ms = core->volatiles->reached_mono_ms;
+    if (core->peers.count == 0 && !gs_joining_has_others(core)) {
+        return UINT64_MAX;
+    }
+    return since_ms != 0 && core->mono_ms - since_ms >= SETTLE_MS ? gs_hlc_from_ms(gs_clocks_now(core) - SETTLE_MS) : 0;
+}
+
+/* Returns the greatest clock among the cell's removals (gossip/FORMAT.md), or 0 if it has none. */
+static gs_hlc last_removal(const struct gs_volatile_cell *cell) {
+    gs_hlc last = 0;
+    for (size_t at = GS_VOLATILE_REMOVAL_SIZE; at < cell->removals.length; at += GS_VOLATILE_REMOVAL_SIZE) {
+        gs_hlc clock = 0;
+        for (size_t i = 0; i < sizeof clock; i++) {
+            clock = clock << 8 | cell->removals.bytes[at + i];
+        }
+        last = clock > last ? clock : last;
+    }
+    return last;
+}
+
+/* Expired aggregates leave half of the capacity to the others, however long a region is unreachable. */
+static bool must_keep_removals(const struct gs_core *core, const struct gs_volatile_cell *cell) {
+    const struct gs_volatile *all = core->volatiles;
+    return all->cells.count <= GS_VOLATILE_AGGREGATES_MAX / 2 && all->bytes <= GS_VOLATILE_BYTES_MAX / 2 &&
+           cell->removals.length > GS_VOLATILE_REMOVAL_SIZE && last_removal(cell) > gs_volatile_settled(core);
+}
+
+static int keep_removals(struct gs_core *core, struct gs_volatile_cell *cell, struct gs_update *update) {
+    if (gs_volatile_has_expired(cell)) {
+        cell->until_mono_ms = core->mono_ms + RECHECK_MS;
+        return 0;
+    }
+    struct gs_buffer removals = cell->removals;
+    struct gs_volatile_state expired = {.type = cell->type,
+                                        .id = cell->id,
+                                        .removals = gs_slice_make(removals.bytes, removals.length),
+                                        .left_ms = RECHECK_MS};
+    cell->removals = (struct gs_buffer){0};
+    const int error = gs_volatile_put(core, &expired, update);
+    gs_buffer_close(&removals);
+    return error;
+}
+
 int gs_volatile_expire(struct gs_core *core, struct gs_update *update) {
     struct gs_volatile *all = core->volatiles;
     int error = 0;
     free_removed(all);
     while (error == 0 && all->cells.count > 0 && all->due[0]->due_mono_ms <= core->mono_ms) {
         struct gs_volatile_cell *cell = all->due[0];
-        if (cell->until_mono_ms <= core->mono_ms) {
+        if (cell->until_mono_ms <= core->mono_ms && must_keep_removals(core, cell)) {
+            error = keep_removals(core, cell, update);
+        } else if (cell->until_mono_ms <= core->mono_ms) {
             report_readers(core, cell, NULL);
             error = gs_indexes_follow(core, cell->type, cell->id, NULL, true);
             error = error != 0 ? error : remove_first(all, update);
@@ -334,6 +392,7 @@ void gs_volatile_close(struct gs_core *core) {
         struct gs_volatile_cell *next = all->oldest->newer;
         gs_aggregate_free(all->oldest->aggregate);
         gs_buffer_close(&all->oldest->sent);
+        gs_buffer_close(&all->oldest->removals);
         free(all->oldest);
         all->oldest = next;
     }

@@ -3,8 +3,8 @@
  *
  * States are ordered by (access clock, clock, origin). The *access clock* is the timestamp of the last write in which a
  * game server changed which players have access. Other writes inherit it. A change of access therefore wins over all
- * writes that were made without it, except for a later change of access. The order is total and does not depend on the
- * schema, so regions converge.
+ * writes that were made without it, except for a later change of access, which removals.h corrects. The order is total
+ * and does not depend on the schema, so regions converge.
  *
  * An access clock of 0 stands for the state's own clock. Every write has 0, so that the latest write wins, if no access
  * rule of the type takes its players from a field. */
@@ -14,9 +14,10 @@
 #include "gossip/volatile_message.h"
 #include "node/core/volatile/volatile.h"
 
-/* Sets `state->access_clock`, the time at which a game server last changed which players may access the aggregate. Call
- * it for a locally written state, just before gs_volatile_put. Returns 0 or GS_ENOMEM. */
-int gs_volatile_set_access_clock(const struct gs_core *core, bool by_player, struct gs_volatile_state *state);
+/* Sets `access_clock` and `removals` of a locally written state. Call it just before gs_volatile_put. The state borrows
+ * from `removals`, an empty buffer that the caller closes. */
+void gs_volatile_rank(const struct gs_core *core, bool by_player, struct gs_volatile_state *state,
+                      struct gs_buffer *removals);
 
 static inline gs_hlc gs_volatile_access_clock(gs_hlc access_clock, gs_hlc clock) {
     return access_clock != 0 ? access_clock : clock;

@@ -2,12 +2,16 @@
  * has sent. A cell that changes again moves to the end of the list, so only its newest state is sent, and a slow peer
  * needs no queue. */
 #include "node/core/exchange/update.h"
+#include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/forms.h"
+#include "node/core/peers/joining.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 #include "node/core/state/erasure.h"
 #include "node/core/volatile/precedence.h"
 #include "node/core/volatile/private.h"
+#include "node/core/volatile/removals.h"
 #include "node/core/volatile/volatile.h"
 
 enum {
@@ -21,12 +25,6 @@ enum {
 
 _Static_assert((int)GS_VOLATILE_AGGREGATE_BYTES_MAX <= (int)GS_VOLATILE_STATE_MAX, "what is taken can be sent");
 
-void gs_volatile_send_soon(struct gs_core *core) {
-    if (core->volatiles->send_mono_ms == 0) {
-        core->volatiles->send_mono_ms = core->mono_ms + GS_VOLATILE_BUNDLE_MS;
-    }
-}
-
 /* Returns the oldest state that was not sent on the link, or NULL. */
 static struct gs_volatile_cell *first_unsent(const struct gs_volatile *all, const struct gs_volatile_link *link) {
     struct gs_volatile_cell *first = NULL;
@@ -38,10 +36,12 @@ static struct gs_volatile_cell *first_unsent(const struct gs_volatile *all, cons
 
 static bool is_for(const struct gs_volatile_cell *cell, const struct gs_peer_state *peer) {
     const struct gs_volatile_link *link = &peer->volatiles;
-    return cell->from == 0 || (cell->from != peer->id && (link->relays || cell->change <= link->all));
+    return !gs_volatile_has_expired(cell) &&
+           (cell->from == 0 || (cell->from != peer->id && (link->relays || cell->change <= link->all)));
 }
 
-static int write_item(const struct gs_core *core, struct gs_volatile_cell *cell, struct gs_buffer *out) {
+static int write_item(const struct gs_core *core, struct gs_volatile_cell *cell, bool with_removals,
+                      struct gs_buffer *out) {
     if (cell->aggregate != NULL && cell->sent.length == 0 &&
         gs_aggregate_encode(cell->aggregate, GS_ENCODE_FULL, &cell->sent) != 0) {
         gs_buffer_close(&cell->sent);
@@ -53,6 +53,7 @@ static int write_item(const struct gs_core *core, struct gs_volatile_cell *cell,
         .clock = cell->clock,
         .origin = cell->origin,
         .access_clock = cell->access_clock,
+        .removals = gs_slice_make(cell->removals.bytes, with_removals ? cell->removals.length : 0),
         .version = cell->version,
         .left_ms = (uint32_t)(cell->until_mono_ms - core->mono_ms),
         .state = gs_slice_make(cell->sent.bytes, cell->sent.length),
@@ -67,6 +68,8 @@ static int send_one(struct gs_core *core, struct gs_peer_state *peer, struct gs_
     struct gs_volatile_link *link = &peer->volatiles;
     struct gs_volatile_message message = {
         .seen = link->seen, .missed = link->lacking, .relay = core->volatiles->lacks_link};
+    const bool with_removals = peer->admission.level >= GS_FORM_ANSWERS ||
+                               (gs_joining_has_written(core, &peer->key) && gs_forms_may_write(core, GS_FORM_ANSWERS));
     uint64_t before = link->told;
     struct gs_buffer items = {0};
     struct gs_buffer out = {0};
@@ -74,7 +77,7 @@ static int send_one(struct gs_core *core, struct gs_peer_state *peer, struct gs_
     while (*next != NULL && error == 0 && items.length < MESSAGE_BYTES && message.count < GS_VOLATILE_ITEMS_MAX) {
         if (is_for(*next, peer)) {
             message.count++;
-            error = write_item(core, *next, &items);
+            error = write_item(core, *next, with_removals, &items);
         }
         link->told = (*next)->change;
         *next = (*next)->newer;
@@ -103,6 +106,11 @@ static bool may_send(const struct gs_volatile_link *link) {
 
 static int send_to(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_volatile_link *link = &peer->volatiles;
+    /* The format of a state depends on the peer's feature level. */
+    if (peer->admission.level == 0 && core->config.version != NULL && core->volatiles->cells.count > 0) {
+        gs_volatile_send_soon(core);
+        return 0;
+    }
     if (!link->begun) {
         link->begun = true;
         link->all = core->volatiles->changes;
@@ -147,11 +155,26 @@ static bool lacks_link(const struct gs_core *core) {
     return false;
 }
 
+static bool reaches_all(const struct gs_core *core) {
+    bool all = true;
+    for (uint32_t i = 0; i < core->config.trust->count && all; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        enum gs_peer_life life;
+        enum gs_peer_reach reach;
+        gs_core_peer_life(core, &trusted->key, &life, &reach);
+        all = reach == GS_REACH_DIRECT || reach == GS_REACH_INDIRECT || !gs_stable_counts(core, trusted) ||
+              !gs_joining_has_written(core, &trusted->key);
+    }
+    return all;
+}
+
 /* Periodically checks for lost messages, and for links that are new or missing. */
 static void check_links(struct gs_core *core) {
     struct gs_volatile *all = core->volatiles;
     bool lacks = core->peers.count > 0 && lacks_link(core);
     all->look_mono_ms = core->mono_ms + CHECK_INTERVAL_MS;
+    const uint64_t since_ms = all->reached_mono_ms != 0 ? all->reached_mono_ms : core->mono_ms;
+    all->reached_mono_ms = reaches_all(core) ? since_ms : 0;
     for (uint32_t i = 0; i < core->peers.count; i++) {
         struct gs_volatile_link *link = &core->peers.list[i].volatiles;
         if (is_lost(core, link)) {
@@ -200,9 +223,20 @@ static bool may_take(const struct gs_core *core, const struct gs_volatile_item *
            (is_there || all->cells.count < 2 * (size_t)GS_VOLATILE_AGGREGATES_MAX);
 }
 
-/* Decodes and installs a received state. Returns 0, GS_ENOMEM, or a decoding error. */
+static bool needs_merge(const struct gs_core *core, const struct gs_volatile_item *item,
+                        const struct gs_volatile_cell *cell) {
+    if (cell == NULL) {
+        return false;
+    }
+    const struct gs_slice own = gs_slice_make(cell->removals.bytes, cell->removals.length);
+    return gs_volatile_supersedes(item, cell) ? gs_removals_are_missing(core, item->type, item->removals, own)
+                                              : gs_removals_are_missing(core, item->type, own, item->removals);
+}
+
+/* Decodes and installs a received state, or its merge with `rival` unless that is NULL. Returns 0, GS_ENOMEM, or a
+ * decoding error. */
 static int take(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_volatile_item *item,
-                struct gs_update *update) {
+                const struct gs_volatile_cell *rival, struct gs_update *update) {
     struct gs_volatile_state state = {
         .type = item->type,
         .id = item->id,
@@ -210,17 +244,35 @@ static int take(struct gs_core *core, const struct gs_peer_state *peer, const st
         .clock = item->clock,
         .origin = item->origin,
         .access_clock = item->access_clock,
+        .removals = item->removals,
         .left_ms = item->left_ms,
         .from = peer->id,
     };
     int error =
         item->state.length > 0 ? gs_aggregate_decode(item->state.bytes, item->state.length, NULL, &state.aggregate) : 0;
-    return error != 0 ? error : gs_volatile_put(core, &state, update);
+    if (error != 0 || rival == NULL) {
+        return error != 0 ? error : gs_volatile_put(core, &state, update);
+    }
+    const struct gs_volatile_state own = {
+        .type = item->type,
+        .id = item->id,
+        .aggregate = rival->aggregate,
+        .version = rival->version,
+        .clock = rival->clock,
+        .access_clock = rival->access_clock,
+        .removals = gs_slice_make(rival->removals.bytes, rival->removals.length),
+        .left_ms = (uint32_t)(rival->until_mono_ms - core->mono_ms),
+    };
+    error = gs_volatile_supersedes(item, rival) ? gs_removals_merge(core, &state, &own, update)
+                                                : gs_removals_merge(core, &own, &state, update);
+    gs_aggregate_free(state.aggregate);
+    return error;
 }
 
 void gs_volatile_peer_down(struct gs_core *core, const struct gs_peer_state *peer) {
     struct gs_volatile_cell *cell = core->volatiles->oldest;
     uint64_t last = core->volatiles->changes;
+    core->volatiles->reached_mono_ms = 0;
     while (cell != NULL && cell->change <= last) {
         struct gs_volatile_cell *next = cell->newer;
         uint64_t written_ms = cell->until_mono_ms - gs_volatile_ttl_ms(core, cell->type);
@@ -270,10 +322,12 @@ int gs_volatile_message(struct gs_core *core, struct gs_peer_state *peer, const 
     for (uint32_t i = 0; i < news->count && error == 0; i++) {
         const struct gs_volatile_item *item = &news->items[i];
         const struct gs_volatile_cell *cell = gs_volatile_find(core, item->type, item->id);
-        if (item->left_ms == 0 || !gs_volatile_supersedes(item, cell) || gs_erasure_has(core, item->type, item->id)) {
+        const bool merges = needs_merge(core, item, cell);
+        if (item->left_ms == 0 || !(merges || gs_volatile_supersedes(item, cell)) ||
+            gs_erasure_has(core, item->type, item->id)) {
             continue;
         }
-        error = may_take(core, item, cell != NULL) ? take(core, peer, item, update) : GS_EVERSION;
+        error = may_take(core, item, cell != NULL) ? take(core, peer, item, merges ? cell : NULL, update) : GS_EVERSION;
         if (error == GS_EVERSION) { /* a newer version may have written the state */
             core->volatiles->refused++;
             error = 0;

@@ -3,7 +3,8 @@
  * Each is one whole state with a *stamp*: the hybrid clock and the origin of its last write. A write is resolved
  * against the local state by the same code as a durable write. The state with the greatest stamp wins, so concurrent
  * writes do not merge, and one of them is lost. Volatile data is not in the log, vectors, digests, history or the audit
- * log, and never waits for a disk. A server's change of access outranks the stamp (precedence.h).
+ * log, and never waits for a disk. A server's change of access outranks the stamp (precedence.h), and a removal
+ * of a player survives in any case (removals.h).
  *
  * Expiry. An aggregate disappears when its TTL has passed since its last write, even one that changed nothing. Messages
  * carry the remaining time, which each node counts down on its monotonic clock. The aggregate therefore expires
@@ -59,10 +60,16 @@ struct gs_volatile_cell {
     uint64_t from;                  /* the link by which the state came; 0: it was written here */
     uint64_t change;                /* the serial number of the last change, which orders the `older`/`newer` list */
     struct gs_volatile_cell *older, *newer;
-    struct gs_buffer sent; /* the cached encoding for peers; empty if not needed since the last change */
-    size_t bytes;          /* the aggregate's memory, as counted in gs_volatile.bytes */
+    struct gs_buffer sent;     /* the cached encoding for peers; empty if not needed since the last change */
+    struct gs_buffer removals; /* removals.h */
+    size_t bytes;              /* the aggregate's memory, as counted in gs_volatile.bytes */
     char name[];
 };
+
+/* True if the cell remains only for its removals. It is not replicated, and loses against every state. */
+static inline bool gs_volatile_has_expired(const struct gs_volatile_cell *cell) {
+    return cell->clock == 0;
+}
 
 /* The replication state of volatile aggregates on one link. */
 struct gs_volatile_link {
@@ -108,6 +115,7 @@ struct gs_volatile_state {
     gs_hlc clock;
     gs_origin origin;
     gs_hlc access_clock;
+    struct gs_slice removals; /* copied */
     uint32_t left_ms;
     uint64_t from;
 };

@@ -14,7 +14,6 @@
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/counted.h"
 #include "node/core/write/prepare.h"
-#include "node/core/write/spend.h"
 #include "node/model/render/document.h"
 
 #include <string.h>
@@ -101,51 +100,6 @@ static int check_change(const struct gs_write_change *change, uint64_t version, 
     return 0;
 }
 
-/* An event that gives rights to a bounded counter and then drops it leaves them behind. No later event spends them in a
- * volatile aggregate, so a second change does, which advances the clock of the state. */
-static int spend_dropped(const struct gs_core *core, const struct gs_write_change *change, const struct gs_delta *delta,
-                         struct gs_aggregate *aggregate, gs_hlc *clock) {
-    bool unsets = false;
-    for (uint32_t i = 0; i < delta->count && !unsets; i++) {
-        unsets = delta->changes[i].kind == GS_OP_UNSET;
-    }
-    struct gs_arena arena = {0};
-    const struct gs_op *ops = NULL;
-    uint32_t count = 0;
-    int error = unsets ? gs_spend_dropped_ops(core, change, aggregate, &arena, &ops, &count) : 0;
-    if (error == 0 && count > 0) {
-        *clock = gs_hlc_next(*clock, core->now_ms);
-        const struct gs_stamp stamp = {.origin = gs_volatile_writer, .seq = *clock, .clock = *clock, .draws = true};
-        struct gs_delta spent;
-        error = gs_aggregate_prepare(aggregate, ops, count, &stamp, "", &arena, &spent, NULL);
-        error = error != 0 ? error : gs_aggregate_apply(aggregate, &spent);
-    }
-    gs_arena_close(&arena);
-    return error;
-}
-
-/* Gives `state` the aggregate that the delta makes of a copy. 0, GS_ENOMEM, GS_ETOOBIG. */
-static int apply_copy(const struct gs_core *core, const struct gs_write_change *change,
-                      const struct gs_aggregate *aggregate, const struct gs_delta *delta,
-                      struct gs_volatile_state *state) {
-    struct gs_aggregate *copy = gs_aggregate_clone(aggregate, NULL);
-    int error = copy == NULL ? GS_ENOMEM : gs_aggregate_apply(copy, delta);
-    error = error != 0 ? error : spend_dropped(core, change, delta, copy, &state->clock);
-    if (error == 0) { /* the state is never merged, so it needs no causal metadata */
-        const struct gs_stability all = {.stable = gs_aggregate_context(copy)};
-        error = gs_aggregate_compact(copy, &all);
-    }
-    if (error == 0 && gs_aggregate_bytes(copy) > GS_VOLATILE_AGGREGATE_BYTES_MAX) {
-        error = GS_ETOOBIG;
-    }
-    if (error != 0) {
-        gs_aggregate_free(copy);
-        return error;
-    }
-    state->aggregate = copy;
-    return 0;
-}
-
 /* An empty document removes everything, including rights of bounded counters, which no later event could spend. It is
  * therefore applied to an empty state. */
 static int prepare_empty(struct gs_core *core, const struct gs_write_change *change, struct gs_stamp *stamp,
@@ -202,7 +156,7 @@ static int stage_change(struct gs_core *core, struct staging *staging, const str
                                       .origin = core->origins.self->origin,
                                       .left_ms = gs_volatile_ttl_ms(core, change->aggregate_type)}};
     if (change->kind != GS_WRITE_DELETE) {
-        error = apply_copy(core, change, target.aggregate, &delta, &staged.state);
+        error = gs_volatile_apply_copy(core, change, target.aggregate, &delta, &staged.state);
     }
     if (error == GS_ETOOBIG) {
         gs_problem_set(&result->problem, error, "", "a volatile aggregate can have at most %d bytes",
@@ -276,11 +230,11 @@ static int put_all(struct gs_core *core, const struct gs_command *command, struc
     for (uint32_t i = 0; i < staging->count && error == 0; i++) {
         struct gs_volatile_state *state = &staging->items[i].state;
         core->volatiles->clock = state->clock > core->volatiles->clock ? state->clock : core->volatiles->clock;
-        error = gs_volatile_set_access_clock(core, command->player.length > 0, state);
-        if (error == 0) {
-            error = gs_volatile_put(core, state, update);
-            state->aggregate = NULL;
-        }
+        struct gs_buffer removals = {0};
+        gs_volatile_rank(core, command->player.length > 0, state, &removals);
+        error = gs_volatile_put(core, state, update);
+        state->aggregate = NULL;
+        gs_buffer_close(&removals);
     }
     return error;
 }

@@ -400,17 +400,28 @@ static void close_against(void *state) {
     gs_buffer_close(&against->shown);
 }
 
+static int review(struct gs_slice document, const char *region, struct gs_buffer *warnings,
+                  struct gs_problem *problem) {
+    struct gs_arena arena = {0};
+    struct gs_rules rules;
+    int error = gs_whole_normalize(document, &arena, &document);
+    error = error != 0 ? error : gs_rules_read(document, &arena, &rules, problem);
+    if (error == 0 && gs_slice_is(gs_map_text(document, "expiry"), "prompt")) {
+        error = gs_problem_set(problem, GS_EINVAL, "/expiry",
+                               "cannot be \"prompt\", because every expiry waits for the other regions: remove the "
+                               "member, and see docs/expiry.md for ids that must be reusable during an outage");
+    }
+    error = error != 0 ? error : gs_access_review(&rules, region, warnings, problem);
+    gs_arena_close(&arena);
+    return error;
+}
+
 int gs_schema_check_new(struct gs_slice document, struct gs_problem *problem) {
-    return gs_slice_is(gs_map_text(document, "expiry"), "prompt")
-               ? gs_problem_set(problem, GS_EINVAL, "/expiry",
-                                "cannot be \"prompt\", because every expiry waits for the other regions: remove the "
-                                "member, and see docs/expiry.md for ids that must be reusable during an outage")
-               : 0;
+    return review(document, NULL, NULL, problem);
 }
 
 int gs_handle_put_schema(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct against *against = gs_step_state(request, sizeof *against, close_against);
-    struct gs_rules rules;
     (void)response;
     if (against == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
@@ -425,13 +436,11 @@ int gs_handle_put_schema(struct gs_request *request, struct gs_response *respons
     if (error == 0 && gs_whole_normalize(against->document, &request->arena, &against->document) != 0) {
         error = gs_fault_set(fault, GS_ENOMEM);
     }
-    if (error == 0) {
-        error = gs_rules_read(against->document, &request->arena, &rules, &fault->problem);
-    }
-    if (error != 0 || (error = gs_schema_check_new(against->document, &fault->problem)) != 0) {
+    error =
+        error != 0 ? error : review(against->document, request->service->region, &against->warnings, &fault->problem);
+    if (error != 0) {
         return error;
     }
-    gs_access_warnings_write(&rules, request->service->region, &against->warnings);
     gs_step_push(request, write_response);
     return gs_step_then(request, gs_query_is(request, "dryRun", "true") ? scan : replace);
 }

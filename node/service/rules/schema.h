@@ -5,7 +5,8 @@
 #include "node/model/commands/backend.h"
 #include "node/service/request/request.h"
 
-/* Rejects what only a stored schema may say, to which a rollback can return. Returns 0 or GS_EINVAL. */
+/* Rejects an invalid schema, and what only a stored one may say, to which a rollback can return. The errors are those
+ * of gs_rules_read. */
 int gs_schema_check_new(struct gs_slice document, struct gs_problem *problem);
 /* Validates the `type`, `document` and `restored_links` of `plan`, fills in its other members, and continues with
  * `next`. It stores nothing. `plan` must outlive the wait. `force` is that of the PUT. */

@@ -285,15 +285,13 @@ SchemaSet:
       description: >-
         Present if the schema may not have the intended effect.
         `access_rule_ineffective` describes an access rule that may admit nobody; its `region` is the
-        region that responds. `access_removal_unsafe` likewise describes a rule whose field players can write, so that a
-        concurrent write can undo the removal of a player.
-        `access_rule_shared_map` describes a rule that lets several players set a whole map.
+        region that responds. `access_rule_shared_map` describes a rule that may let several players set a whole map.
       items:
         type: object
         additionalProperties: false
         required: [code, region, detail]
         properties:
-          code: {type: string, enum: [access_rule_ineffective, access_removal_unsafe, access_rule_shared_map]}
+          code: {type: string, enum: [access_rule_ineffective, access_rule_shared_map]}
           region: {$ref: "#/components/schemas/Region"}
           detail: {type: string}
     contradictions:

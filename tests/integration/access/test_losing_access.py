@@ -210,21 +210,6 @@ class LosingAccess(unittest.TestCase):
             self.assert_winner_then_end(*near)
             self.assert_winner_then_end(*far)
 
-    def test_a_schema_in_which_a_removal_can_be_undone_causes_a_warning(self):
-        def warned(path, read=("/team/members",), who=("*",), **more):
-            schema = {"access": {"read": read, "write": {path: {"who": who, "ops": ["set"]}}}, **more}
-            warnings = put_schema(self.eu, "guild?dryRun=true", schema).json.get("warnings", [])
-            return [one["detail"].split('"')[1] for one in warnings if one["code"] == "access_removal_unsafe"]
-
-        for path in ("", "/team", "/*/members", "/team/members", "/team/members/*/status", "/team/members/{me}"):
-            self.assertEqual(warned(path), ["/team/members"], path)
-            self.assertEqual(warned(path, writes="home"), [], path)
-        for path in ("/team/name", "/status/{me}", "/team/{me}", "/members"):
-            self.assertEqual(warned(path), [], path)
-        self.assertEqual(warned("", read=["id"]), [])
-        self.assertEqual(warned("/owner", who=["/owner"]), ["/owner"])
-        self.assertEqual(warned("/crew", fields={"/team": {"type": "map", "was": "/crew"}}), ["/team/members"])
-
 
 if __name__ == "__main__":
     unittest.main()

@@ -19,6 +19,8 @@ ADA, BOB = "auth0|adä", "bob"
 ME, OTHER = player_id(ADA), player_id(BOB)
 OPS = ["set", "unset", "increment", "add", "remove", "max", "min", "enable", "disable", "score", "insert", "append",
        "update", "delete", "observe"]
+# With these members, a new schema may let a group set any map, also one that grants access.
+SHARED = {"writes": "home", "check": "function check() end"}
 
 
 def rules(*paths, who=("*",), ops=OPS):
@@ -38,10 +40,11 @@ class PlayerIds(unittest.TestCase):
         self.type = self.id().rsplit(".", 1)[1]
         self.name = self.type + "/a"
 
-    def declare(self, access, **types):
+    def declare(self, access, more=(), **types):
         """Returns the warnings. In a field's name, two underscores stand for `/*`."""
         fields = {"/" + name.replace("__", "/*"): {"type": kind} for name, kind in types.items()}
-        return put_schema(self.node, self.type, {"fields": fields, "access": access}).json.get("warnings", [])
+        schema = {"fields": fields, "access": access, **dict(more)}
+        return put_schema(self.node, self.type, schema).json.get("warnings", [])
 
     def create(self, access, **types):
         self.declare(access, **types)
@@ -183,11 +186,11 @@ class PlayerIds(unittest.TestCase):
         seat = {"cards": {"ace": 1}, "items": ["a", "b"], "notes": ["a", "a"], "pos": [1, 2]}
         seats = {ME: {**seat, "friends": {OTHER: 1}}, OTHER: seat, "bank": {"x": 1}}
         state = {"party": [ADA, BOB], "seats": seats}
-        emptied = [{}, 5, None, {**seat, "cards": {}}, {**seat, "cards": 1}, {**seat, "items": ["b", "c"]},
+        emptied = [{}, None, {**seat, "cards": {}}, {**seat, "cards": 1}, {**seat, "items": ["b", "c"]},
                    {**seat, "notes": ["a"]}]
         for rule in ("", "/seats", "/seats/*", "/*"):
             for ops, status in ((["set"], 403), (["set", "unset"], 200)):
-                self.declare(rules(rule, who=["/party"], ops=ops), party="set",
+                self.declare(rules(rule, who=["/party"], ops=ops), SHARED, party="set",
                              **{"seats/*/items": "set", "seats/*/notes": "list"})
                 for value in emptied:
                     patch(self.node, self.name, op("set", "", value=state))
@@ -207,7 +210,7 @@ class PlayerIds(unittest.TestCase):
                 self.name = f"{self.type}/{kind}"
                 access = rules(other, who=["/party"], ops=["remove"])
                 access["write"].update(rules("/*", who=["/party"], ops=["set"])["write"])
-                self.declare(access, party="set", f=kind)
+                self.declare(access, SHARED, party="set", f=kind)
                 patch(self.node, self.name, op("set", "", value={"party": [ADA, BOB], "f": values}))
                 self.expect(200, op("set", "/f", value=values[1:2]))
                 self.expect(status, op("set", "/f", value=values[:1]), op("set", "/f", value=[]))
@@ -232,7 +235,8 @@ class PlayerIds(unittest.TestCase):
             self.expect(403, op("set", "/tiles", value={name: 1 for name in theirs if name != key}))
 
     def test_anybody_removes_a_declared_key(self) -> None:
-        self.create(rules("/marker", ops=["set"]), **{"marker/label": "register", "marker__": "register"})
+        self.create(rules("/marker", ops=["set"]), more=SHARED,
+                    **{"marker/label": "register", "marker__": "register"})
         self.expect(200, op("set", "/marker", value={"x": 1, "label": "a"}), op("set", "/marker", value={"x": 1}))
         self.expect(403, op("set", "/marker", value={}))
 
@@ -261,8 +265,8 @@ class PlayerIds(unittest.TestCase):
 
     def test_warnings(self):
         def warned(path, **rule):
-            found = self.declare(rules(path, **rule), votes="map", seats__="register", owner="register", members="set",
-                                 motto="register", board="leaderboard", log="log")
+            found = self.declare(rules(path, **rule), SHARED, votes="map", seats__="register", owner="register",
+                                 members="set", motto="register", board="leaderboard", log="log")
             return {one["code"].removeprefix("access_rule_"): one["detail"] for one in found}
 
         for path in ("/votes", "/seats", "/undeclared", "", "/*"):
@@ -272,8 +276,8 @@ class PlayerIds(unittest.TestCase):
             self.assertEqual(warned(path), {})
         for rule in ({"who": ["id"]}, {"who": ["/owner"]}, {"ops": ["increment"]}):
             self.assertEqual(warned("/votes", **rule), {})
-        for found in (warned("/log/{me}"), warned("/board/{me}/x"), warned("/motto", who=["/seats/{me}"])):
-            self.assertEqual(list(found), ["ineffective"])
+        for path, who in ("/log/{me}", "*"), ("/board/{me}/x", "*"), ("/motto", "/seats/{me}"):
+            self.assertRaisesRegex(AssertionError, "admits nobody", warned, path, who=[who])
 
     def test_ban(self):
         sub = "auth0|cheater"

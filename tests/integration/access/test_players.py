@@ -66,15 +66,12 @@ class Base(unittest.TestCase):
 
 class Schemas(Base):
     def test_rules_that_may_admit_nobody_cause_warnings(self):
-        fields = {"/seats": {"type": "register"}, "/rank": {"type": "register", "value": "integer"},
-                  "/roles/*": {"type": "register"}}
-        doubtful = ["/seats/0", "/rank", "/queue", "/queue/0"]
-        access = {"read": ["id", "/seats", "/roles", "/roles/0", *doubtful],
-                  "write": {"/seats/1": {"who": ["/queue", "/other"], "ops": ["set"]}}}
+        fields = {"/seats": {"type": "register"}, "/roles/*": {"type": "register"}}
+        access = {"read": ["id", "/seats", "/roles", "/roles/0", "/queue", "/queue/0"],
+                  "write": {"/note": {"who": ["/queue", "/other"], "ops": ["unset"]}}}
         warnings = put_schema(self.node, self.type, {"fields": fields, "access": access}).json["warnings"]
         self.assertEqual([(one["code"], one["detail"].split('"')[1]) for one in warnings],
-                         [("access_rule_ineffective", path) for path in (*doubtful, "/seats/1", "/other")] +
-                         [("access_removal_unsafe", "/seats")])
+                         [("access_rule_ineffective", path) for path in ("/queue", "/queue/0", "/other")])
 
     def test_a_public_type_is_readable_unless_it_has_read_rules(self):
         name, public = self.type + "/today", {"public": {"maxAgeSeconds": 5}}

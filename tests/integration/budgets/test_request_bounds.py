@@ -157,7 +157,8 @@ class RequestBounds(unittest.TestCase):
 
     def test_a_player_replaces_a_shared_map_repeatedly(self) -> None:
         access = {"read": ["*"], "write": {"/map": {"who": ["/members"], "ops": ["set"]}}}
-        schema = {"fields": {"/map": {"type": "map"}, "/members": {"type": "set"}}, "access": access}
+        schema = {"fields": {"/map": {"type": "map"}, "/members": {"type": "set"}}, "access": access,
+                  "check": "function check() end"}
         wait_for("the schema", lambda: self.call("PUT", "/schema/room", schema).status == 200)
         self.write("room/a", assign("/map", {f"k{key}": 1 for key in range(2000)}), assign("/members", ["ada", "bob"]))
         ops = [assign("/map", {"a": 1})]

@@ -22,11 +22,6 @@ KEEPS_KEYS = """function check(before, after, event)
   end
 end"""
 
-STRING_OR_NULL = """function check(before, after)
-  local name = after.profile.name
-  if name ~= nil and type(name) ~= "string" then return "the name must be a string" end
-end"""
-
 
 class Choices(Case):
     def warnings(self, files: dict[str, Any], *flags: str) -> str:
@@ -56,22 +51,18 @@ class Choices(Case):
         self.assertEqual(self.warnings({"hero.json": {}, "hero.lua": NO_DELETE % "if"}), "")
 
     def test_a_value_type_keeps_a_name_a_string(self) -> None:
-        def apply(path: str = "/profile", **members: Any) -> str:
+        def apply(**members: Any) -> str:
             return self.warnings({"hero.json": json.dumps({
                 "fields": {"/profile/name": {"type": "register", "maxLength": 5, **members}},
-                "access": {"write": {path: {"who": ["id"], "ops": ["set"]}}}}, indent=1)})
+                "access": {"write": {"/profile": {"who": ["id"], "ops": ["set"]}}}}, indent=1)})
 
         def statuses() -> list[int]:
             return [self.patch(assign("/profile/name", value)) for value in ("Ada", None, 7, True, ["a"], "Adalbert")]
 
         self.start()
-        self.assertRegex(apply(), 'game/hero.json:3: a player can set /profile/name to a number.*"value":"string"')
-        self.assertEqual(statuses(), [200, 200, 200, 200, 200, 422])
-        self.assertEqual([apply("/profile/named"), apply(maxBytes=9), apply(value="string")], [""] * 3)
-        self.assertEqual(statuses(), [200, 422, 422, 422, 422, 422])
-        self.warnings({"hero.json": {"fields": {"/profile/name": {"type": "register", "maxLength": 5}}},
-                       "hero.lua": STRING_OR_NULL})
-        self.assertEqual(statuses(), [200, 200, 422, 422, 422, 422])
+        self.assertEqual((apply(), statuses()), ("", [200, 200, 422, 422, 422, 422]))
+        self.assertEqual((apply(maxBytes=9), statuses()), ("", [200, 200, 200, 200, 200, 422]))
+        self.assertEqual((apply(value="string"), statuses()), ("", [200, 422, 422, 422, 422, 422]))
 
     def test_a_check_keeps_a_group_from_removing_keys(self) -> None:
         def statuses() -> list[int]:
@@ -81,7 +72,7 @@ class Choices(Case):
         self.start()
         schema = {"hero.json": {"fields": {"/members": {"type": "set"}, "/notes": {"type": "map"}},
                                 "access": {"write": {"/notes": {"who": ["/members"], "ops": ["set"]}}}}}
-        self.warnings(schema)
+        self.warnings(schema | {"hero.lua": "function check() end"})
         self.assertEqual(statuses(), [204, 204])
         self.warnings(schema | {"hero.lua": KEEPS_KEYS})
         self.assertEqual((statuses(), self.patch(assign("/notes", {}))), ([204, 422], 200))

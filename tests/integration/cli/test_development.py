@@ -137,9 +137,8 @@ class Schemas(unittest.TestCase):
         self.assertEqual(self.node.call("GET", "/schema/player").headers["etag"], tag)
 
     def test_apply_prints_warnings(self):
-        self.write("guild", {"access": {"read": ["/members"], "write": {
-            "/members/*/status": {"who": ["/members"], "ops": ["set"]}}}})
-        self.assertRegex(self.run_schema("apply"), r'warning: the access rule "/members" .* undo a removal.*/\{me\}')
+        self.write("guild", {"access": {"read": ["/members"]}})
+        self.assertIn('warning: the access rule "/members" names an undeclared field', self.run_schema("apply"))
 
     def test_differences_and_contradictions(self):
         self.write("player", PLAYER)

@@ -43,7 +43,7 @@ class DeclaredFields(unittest.TestCase):
             for number, write in enumerate(self.writers(kind)):
                 for id, start in (f"none{number}", {"n": 1}), (f"some{number}", {"n": 1, "bag": {"sword": 0}}):
                     succeed(self.node.call("PUT", f"/state/{kind}/{id}", start))
-                    for value in 5, "", False, [1], *[[]] * (number < 3):  # in Lua, an empty table is a map
+                    for value in 5, "", False, *[[], [1]] * (number < 3):  # in Lua, a table can be a map
                         self.assertIn(write(id, value).json.get("code"), ("rule_violated", "type_mismatch"),
                                       (kind, id, value))
                     succeed(write(id, None))

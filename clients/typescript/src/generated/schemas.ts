@@ -191,11 +191,11 @@ export type ParkedEvents = { events: FeedEvent[]; parked: Array<{ eventId: strin
 export type PastEvent = { eventId: string; aggregateType: Name; aggregateId: Name; eventType: Name; version: Count;
     vectorClock: VectorClock; region: Region; seq: Count; timestamp: Time; actor: string; once?: ChangeName; ops: Ops;
     timers?: TimerChanges; attempts?: Ops; data: Free; metadata?: Free; stateOmitted?: StateOmitted; erased?: boolean;
-    dataErased?: boolean; alsoChanged?: Array<{ aggregateType: Name; aggregateId: Name }>; signature: Signature;
-    position: Count };
+    dataErased?: boolean; dataWithheld?: boolean; alsoChanged?: Array<{ aggregateType: Name; aggregateId: Name }>;
+    signature: Signature; position: Count };
 export type PastEventOverSeveral = { eventId: string; eventType: Name; changes: Change[]; region: Region; seq: Count;
-    timestamp: Time; actor: string; data: Free; metadata?: Free; dataErased?: boolean; signature: Signature;
-    position: Count };
+    timestamp: Time; actor: string; data: Free; metadata?: Free; dataErased?: boolean; dataWithheld?: boolean;
+    signature: Signature; position: Count };
 export type PastState = { aggregateType: Name; aggregateId: Name; version: Count; vectorClock: VectorClock; state: Free;
     conflicts: Conflict[]; rights?: Rights; sizes?: Sizes; updatedAt: Time; expiresAt?: Time; region: Region; at?: Time;
     atVersion?: Count; as?: Region; types?: { [key: string]: string }; expired?: { state: Free; sizes?: Sizes;
@@ -290,9 +290,8 @@ export type SchemaField = { type: FieldType; value?: "string" | "integer" | "num
     keep?: number; min?: Int; max?: Int; initial?: Int; was?: string; index?: boolean; maxGain?: { by: number;
     perSeconds: number }; transitions?: { [key: string]: string[] } };
 export type SchemaSet = { aggregateType: Name; schema: Schema; dryRun: boolean; checked: Count; complete: boolean;
-    contradicting: Count; warnings?: Array<{ code: "access_rule_ineffective" | "access_removal_unsafe"
-    | "access_rule_shared_map"; region: Region; detail: string }>; contradictions: Array<{ aggregateId: Name;
-    violations: Violation[] }> };
+    contradicting: Count; warnings?: Array<{ code: "access_rule_ineffective" | "access_rule_shared_map"; region: Region;
+    detail: string }>; contradictions: Array<{ aggregateId: Name; violations: Violation[] }> };
 export type Schemas = { items: Array<{ aggregateType: Name; schema: Schema }> };
 export type Shard = { index: number; count: number; split?: string };
 export type Signature = "valid" | "invalid" | "unknown_key";

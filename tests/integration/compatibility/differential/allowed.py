@@ -1,4 +1,6 @@
 """The differences from the previous release that its changelog permits. README.md explains how to add one."""
+import json
+import re
 from typing import Any, Callable, NamedTuple
 
 from comparison import ABSENT, Difference
@@ -40,6 +42,26 @@ def repeated_removal(episode):
     episode.send(Request("POST", "/actions/" + episode.kind, args))
 
 
+def number_with_max_length(episode):
+    episode.define({"fields": {"/name": {"type": "register", "maxLength": 4}}})
+    episode.patch(assign("/name", 7))
+
+
+def bag_of(value):
+    def example(episode):
+        episode.define({"fields": {"/bag/*": {"type": "counter"}}})
+        episode.patch(assign("/name", "ada"), assign("/bag", value))
+    return example
+
+
+def sets_null_map(request, _):
+    return re.search('"(/(bag|slots)", "value|bag|slots)": null', json.dumps(request.body)) is not None
+
+
+def says(text):
+    return lambda new: text in str(new.get("response"))
+
+
 def adds_places(_, difference):
     old, new = ([] if each == ABSENT else each for each in (difference.old, difference.new))
     return difference.path.endswith("/uncertain") and old == [
@@ -51,6 +73,11 @@ ALLOWED: tuple[Allowed, ...] = (
             put_from_before_a_rollback, diverges=True,
             applies=lambda new: "a rollback has restored" in new.get("response", {}).get("body", {}).get("detail", "")),
     Allowed("names more places", adds_places, canceled_creation),
+    Allowed("on a register demands a string", lambda *_: True, number_with_max_length, diverges=True,
+            applies=says("is not a string")),
+    Allowed("A declared map holds only a map", lambda *_: True, bag_of(5), diverges=True,
+            applies=says("the schema requires a map")),
+    Allowed("A declared map holds only a map", sets_null_map, bag_of(None), diverges=True),
     Allowed("A call fails with `rule_failed` where 0.8 only warned", lambda request, _: request.method == "POST",
             repeated_removal, diverges=True, applies=lambda new: "the call repeats" in str(new.get("response"))),
 )

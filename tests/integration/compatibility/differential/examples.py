@@ -28,11 +28,6 @@ def second_best_scores(episode):
         episode.patch(score(max=points), op("min", "/lap", by=-points))
 
 
-def number_with_max_length(episode):
-    begin(episode, fields={"/name": {"type": "register", "maxLength": 4}})
-    episode.patch(assign("/name", 7))
-
-
 def marker_without_label(episode):
     begin(episode, fields={"/items": {"type": "set"}},
           access={"read": ["/items"], "write": {"/marker": {"who": ["/items"], "ops": ["set"]}}})
@@ -55,5 +50,4 @@ def struck_score(episode):
     episode.send(Request("GET", episode.url() + "/entries?path=/board&season=0"))
 
 
-EXAMPLES = (checked_mail, second_best_scores, number_with_max_length, marker_without_label, renamed_and_indexed,
-            struck_score)
+EXAMPLES = (checked_mail, second_best_scores, marker_without_label, renamed_and_indexed, struck_score)

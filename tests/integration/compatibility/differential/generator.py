@@ -2,6 +2,7 @@
 import copy
 from types import SimpleNamespace
 
+from access import is_rejected
 from observer import IDS, MIRROR, MIRROR_OF_UPDATES, Request
 from schemas import Schema
 from state import ABSENT, lookup
@@ -39,7 +40,8 @@ class Generator:
         write = {path: {"who": self.rng.choice((["*"], ["*"], ["id"], ["/owner", "/items"])),
                         "ops": self.some(ops, 0.8) or ["set"]} for path in self.some(("", *self.favorites), 0.7)}
         write["/votes/{me}"] = {"who": ["*"], "ops": ["set"]}
-        return {"read": self.rng.choice((["*"], ["*"], ["id"], ["/owner", "/items"])), "write": write}
+        access = {"read": self.rng.choice((["*"], ["*"], ["id"], ["/owner", "/items"])), "write": write}
+        return self.access() if is_rejected(Schema({"access": access})) else access
 
     def schema(self, access):
         types = {"/bag/*" if path.startswith("/bag/") else path: kind for path, kind in FIELDS.items()}
@@ -51,6 +53,7 @@ class Generator:
         if self.rng.random() < 0.5:
             fields["/slots"] = {"type": "map", "keys": "integer"}
         schema = {"fields": fields, "access": access, "closed": bool(fields) and self.rng.random() < 0.2}
+        schema["closed"] &= not is_rejected(Schema(schema))
         if self.rng.random() < 0.7:
             schema["check"] = self.rng.choice((MIRROR, MIRROR_OF_UPDATES))
         if self.rng.random() < 0.3:
@@ -183,5 +186,8 @@ class Generator:
             self.step()
             if episode.has_diverged:
                 return
-            if number == STEPS // 2 and self.rng.random() < 0.3:
+            # The previous release cannot write below a `null` that a new schema declares as a map.
+            has_null = any(state.get(name, {}) is None for state in episode.states.values() if state
+                           for name in ("bag", "slots"))
+            if number == STEPS // 2 and self.rng.random() < 0.3 and not has_null:
                 episode.define(self.schema(access))
