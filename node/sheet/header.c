@@ -114,16 +114,20 @@ static bool is_row_of_types(const struct gs_sheet_head *head, const struct gs_sh
            (is_type(cell_at(each, key)) || cell_at(each, key)->kind == GS_SHEET_EMPTY);
 }
 
-/* True if the row seems to be part of a cell of a table above, as "en|id|de" in a file with commas is. */
+/* True if the row has another separator that a row above it has too, as "a,en|id|de" does when it is split at the bars.
+ * Bars are so common in lists that the next row counts as well. */
 static bool is_split_wrongly(const struct gs_sheet_head *head, const struct gs_sheet_head_row *each) {
-    const struct gs_sheet_head_row *top = head->rows;
-    while (top < each && top->is_comment) {
-        top++;
-    }
-    const char *other = top < each ? strpbrk(text_at(top, 0), ",;\t|") : NULL;
+    const struct gs_sheet_head_row *end =
+        head->separator == '|' && each + 1 < head->rows + head->count ? each + 2 : each;
     bool has = false;
-    for (uint32_t i = 0; other != NULL && !has && i < each->row.count; i++) {
-        has = strchr(text_at(each, i), *other) != NULL;
+    for (const char *other = ",;\t|"; !has && *other != '\0'; other++) {
+        bool is_near = false;
+        for (const struct gs_sheet_head_row *near = head->rows; !is_near && near < end; near++) {
+            is_near = near != each && !near->is_comment && strchr(text_at(near, 0), *other) != NULL;
+        }
+        for (uint32_t i = 0; is_near && *other != (char)head->separator && !has && i < each->row.count; i++) {
+            has = strchr(text_at(each, i), *other) != NULL;
+        }
     }
     return has;
 }
@@ -152,12 +156,17 @@ static bool accept_header(struct gs_sheet_head *head, const struct gs_sheet_head
     const struct gs_sheet_head_row *top = NULL;
     const struct gs_sheet_head_row *data = NULL;
     uint32_t count = 0;
-    bool is_evident = each->numbers == 0 && (find_numbers(head, each) != NULL || has_evident_name(each));
-    for (const struct gs_sheet_head_row *above = each; above > head->rows && !above->follows_gap;) {
+    const bool is_usual = id == each->first || strcmp(text_at(each, id), "ID") != 0;
+    bool is_evident = each->numbers == 0 && ((is_usual && find_numbers(head, each) != NULL) || has_evident_name(each));
+    for (const struct gs_sheet_head_row *above = each; above > head->rows;) {
+        if (above->follows_gap && (is_evident || !options->is_table || strcmp(text_at(each, id), "ID") != 0)) {
+            break;
+        }
         above--;
         if (is_row_of_types(head, above, id)) {
             is_evident |= count == 0;
-        } else if (!above->is_comment && above->filled * 2 > each->filled) {
+        } else if (!above->is_comment &&
+                   (above->filled * 2 > each->filled || (!is_usual && above->first > each->first))) {
             top = above;
             data = above->numbers > 0 ? above : data;
             count++;
@@ -167,7 +176,8 @@ static bool accept_header(struct gs_sheet_head *head, const struct gs_sheet_head
     if (count == 0 || (data == NULL && (is_evident || !options->is_table))) {
         return true;
     }
-    if (options->is_table && top->numbers == 0 && (count > 1 || each->numbers > 0 || has_evident_name(top))) {
+    if (options->is_table && top->numbers == 0 &&
+        ((count > 1 && !each->follows_gap) || each->numbers > 0 || has_evident_name(top))) {
         return false;
     }
     if (data != NULL) {
@@ -222,9 +232,11 @@ static void find_other_header(struct gs_sheet_head *head) {
     uint32_t titles = 0;
     for (uint32_t at = 0; head->names < 2 && at < head->count; at++) {
         const struct gs_sheet_head_row *each = &head->rows[at];
-        if ((each->is_comment && strcmp(text_at(each, 0), "##var") != 0) || is_split_wrongly(head, each) ||
-            is_row_of_types(head, each, each->first)) {
+        if ((each->is_comment && strcmp(text_at(each, 0), "##var") != 0) || is_row_of_types(head, each, each->first)) {
             continue;
+        }
+        if (each->filled > 1 && is_split_wrongly(head, each)) {
+            break;
         }
         other = head->names > 0 ? &head->rows[head->header] : NULL;
         titles += each->filled == 1;
@@ -263,13 +275,14 @@ int gs_sheet_head_read(struct gs_sheet_head *head, struct gs_sheet_splitter *spl
     size_t bytes = 0;
     int got = 1;
     head->id = UINT32_MAX;
+    head->separator = splitter->separator;
     head->rows = gs_arena_alloc(&head->arena, GS_SHEET_HEAD_ROWS_MAX * sizeof *head->rows);
     while (head->count < GS_SHEET_HEAD_ROWS_MAX && bytes < HEAD_BYTES && (got = gs_sheet_split(splitter, &row)) == 1) {
         const bool is_gap = row.problem.code == 0 && (row.count == 0 || gs_sheet_is_ruled(&row));
         const bool names_separator = row.line == 1 && row.count > 0 && row.cells[0].text.length >= 4 &&
                                      strncasecmp((const char *)row.cells[0].text.bytes, "sep=", 4) == 0;
         bytes += is_gap || names_separator ? 0 : keep(head, &row, follows_gap);
-        follows_gap = is_gap;
+        follows_gap = is_gap && row.count == 0;
     }
     find_id_header(head, options, false);
     find_id_header(head, options, true);

@@ -15,6 +15,7 @@ struct gs_sheet_head {
     struct gs_arena arena;
     struct gs_sheet_head_row *rows; /* without empty rows and dividers */
     uint32_t count;
+    uint8_t separator;
     uint32_t header;           /* The index of the header in `rows`. */
     uint32_t id;               /* The index of the id column, or UINT32_MAX. */
     uint32_t names;            /* The number of the header's names, or 0 if there is no header. */

@@ -197,6 +197,7 @@ class TableFiles(unittest.TestCase):
         for at, form in enumerate(forms):
             with self.subTest(form):
                 self.assertEqual(self.imported(at, form), ("", states))
+        self.check_rows({"Tags\nitem,tags\naxe,a;b;c\n": [{"id": 1, "item": "axe", "tags": "a;b;c"}]})
         curve = [{"id": 1, "level": 1, "xp": 0}, {"id": 2, "level": 2, "xp": 90}]
         self.check_rows({head + "1,0\n# steep\n== Late ==,\n2,90\n": curve for head in (
             "level,xp\nint,int\n", "int,int\nlevel,xp\n", "等级,经验\nlevel,xp\nint,long\n", "Levels\nBy Ada\nlevel,xp\n",
@@ -233,6 +234,8 @@ class TableFiles(unittest.TestCase):
         tables = {"id,name,price\npotions,,\na,A,20\n": ':2: "potions" may be a heading',
                   "id,price\na,20\nWeapons,\nb,5\n": ':3: "Weapons" may be a heading',
                   "name,price\nWeapons,\nAxe,5\n": ':2: "Weapons" may be a heading',
+                  "item,price\naxe,ID\nbow,5\n": "line 1 or 2 may be the header",
+                  "code,land\nDE,Germany\n\nID,Indonesia\nJP,Japan\n": "line 1 or 4 may be the header",
                   "Quests,Season 3\nquest,reward\nhunt,chest\n": "line 1 may be the header, or a title",
                   "code,land\nID,Indonesia\nJP,Japan\n": "line 1 or 2 may be the header"}
         for text, words in (both | tables).items():
