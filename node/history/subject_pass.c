@@ -220,7 +220,7 @@ static void settle(struct gs_subject_pass *pass, uint32_t count) {
 
 /* It precedes the choice of the pass's end, so that the rows of later records never have these actors. */
 static int announce(struct gs_subject_pass *pass, struct gs_store *store) {
-    struct gs_subject_cutoff *subjects = calloc(pass->pending, sizeof *subjects);
+    struct gs_subject_cutoff *subjects = calloc(pass->pending + 1, sizeof *subjects);
     for (uint32_t i = 0; i < pass->pending; i++) {
         subjects[i] = (struct gs_subject_cutoff){pass->subjects[i].id, pass->subjects[i].cutoff};
     }

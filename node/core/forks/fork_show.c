@@ -1,5 +1,4 @@
 /* Forks, for people: where the histories part, which one is here, who waits, what was decided, what is imported. */
-#include "gossip/peek.h"
 #include "node/base/assertion.h"
 #include "node/core/closing/dismissal.h"
 #include "node/core/exchange/update.h"
@@ -165,7 +164,7 @@ static const struct gs_event *find_event(struct listing *listing, struct gs_slic
         const bool is_valid = gs_record_parse(bytes, &record) == 0 &&
                               gs_batch_read_head(record.batch.bytes, record.batch.length, &listing->head) == 0 &&
                               gs_batch_decode(&listing->head, &listing->arena, &listing->events) == 0 &&
-                              gs_record_peek_detached(&record, listing->events, listing->head.count) == 0;
+                              gs_record_attach(&record, listing->events, listing->head.count) == 0;
         listing->decoded = is_valid ? bytes.bytes : NULL;
     }
     return listing->decoded != NULL ? &listing->events[index] : NULL;

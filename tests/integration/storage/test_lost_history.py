@@ -72,6 +72,8 @@ OTHERS = {
     "/quarantine/{heldId}": ["/quarantine/1"],
     "/revisions/parts/{part}": ["/revisions/parts/" + "0" * 64],
     "/subscriptions/{subscription}/parked": ["/subscriptions/mail/parked"],
+    "/subjects/{subject}/erase": ["/subjects/bob/erase"],
+    **{"/players/{player}/" + part: ["/players/ada/" + part] for part in ("erase", "export")},
     "/sync/{syncId}": ["/sync/1"],
 }
 # These routes record requests, or list removed writes so that an operator can repeat them.
