@@ -2,8 +2,8 @@
 
 usage: erasure_figures.py GLOBALSTATE LOAD [--events N] [--player-events N] [--rounds N] [--seconds N] [--postgres]
 
-Writes: the load generator runs against two nodes in turn, whose schemas differ only in `"personal":false`. The figures are
-medians of the node's CPU time per write, and of the throughput.
+Writes: the load generator runs against two nodes in turn, whose schemas differ only in `"personal":false`. The figures
+are medians of the node's CPU time per write, and of the throughput.
 
 Erasure: a log of N events is written in batches of 500, with one player's events spread evenly over them. That player
 is erased while a client writes and another one reads, each 200 times a second. The figures are their greatest

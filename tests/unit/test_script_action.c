@@ -242,7 +242,8 @@ static void a_nil_in_a_path_loses_no_data(void **state) {
                  "line 2: ctx.change: name 2");
     expect_error("ctx.change('h', 'a', {{op = 'set', path = {args.absent}}})", "ctx.change: name 1");
     expect_error("ctx.change('h', 'a', {{path = {'bag', nil, 'count'}}})", "none of which is nil");
-    expect_error("local p = {'bag', 'axe'} p[2] = args.absent ctx.change('h', 'a', {{op = 'unset', path = p}})", "name 2");
+    expect_error("local p = {'bag', 'axe'} p[2] = args.absent ctx.change('h', 'a', {{op = 'unset', path = p}})",
+                 "name 2");
     expect_error("ctx.change('h', 'a', {{op = 'unset', path = {}}})", "use ctx.delete");
     expect("ctx.change('h', 'a', {{op = 'set', path = {}}})", "change h a [{\"op\":\"set\",\"path\":\"\"}]; null");
     expect("local p = {'a', 'b'} local q = table.copy(p) table.remove(p) q[2] = nil "

@@ -48,7 +48,8 @@ static bool is_increment(const struct gs_op *op) {
 }
 
 static bool removes_element(const struct gs_op *op) {
-    return op->kind == GS_OP_REMOVE || op->kind == GS_OP_REMOVE_RW || op->kind == GS_OP_REMOVE_MEMBER ||
+    return (gs_op_has(op->kind, GS_OPS_REMOVES) &&
+            (gs_op_has(op->kind, GS_OPS_NAMES_ELEMENT) || op->member.length > 0)) ||
            ((op->kind == GS_OP_DELETE || op->kind == GS_OP_DELETE_ENTRIES) && op->ids != nullptr);
 }
 

@@ -172,7 +172,7 @@ class Schemas(unittest.TestCase):
         layout = (self.folder / "player.json").read_text()
         self.assertIn("2 written, 1 unchanged", self.run_schema("export"))
         self.assertEqual((self.folder / "player.json").read_text(), layout)
-        self.assertEqual((self.folder / "item:rare.lua").read_text(), schemas["item:rare"]["check"])
+        self.assertEqual(list(self.folder.glob("*.lua")), [])  # The check is only in item:rare.json.
         self.assertEqual({path.stem: json.loads(path.read_text()) for path in self.folder.glob("*.json")}, schemas)
         self.assertEqual(self.run_schema("apply"), "0 applied, 3 unchanged\n")
         self.assertIn("3 written", self.run_schema("export", folder=self.folder / "new"))

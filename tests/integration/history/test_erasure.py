@@ -182,7 +182,8 @@ class Erasure(unittest.TestCase):
         self.network.heal()
         found, = wait_for("the violation", lambda: self.ok(self.eu, "GET", "/violations")["items"], 60)
         self.assertEqual(sorted((each["rule"], each.get("path", ""), each["detail"]) for each in found["violations"]),
-                         [("check", "", "…@… owns 4 swords"), ("immutable", "/mail", 'is immutable and must remain "…@…"'),
+                         [("check", "", "…@… owns 4 swords"),
+                          ("immutable", "/mail", 'is immutable and must remain "…@…"'),
                           ("max", "/bag", "is 4; the maximum is 3"), ("max", "/bag/sword", "is 4; the maximum is 3")])
         self.erase(self.eu)
         for node in self.cluster:
