@@ -615,7 +615,7 @@ static int skip_version(struct gs_core *core, struct gs_rebase *rebase, struct g
 static int skip_versions(struct gs_core *core, struct gs_buffer *out) {
     int error = 0;
     for (struct gs_lost_mark *mark = NULL; error == 0 && (mark = next_mark(core->import, mark)) != NULL;) {
-        struct gs_event_change on = {0};
+        struct gs_event_change on = {.seal = GS_SEAL_OPEN}; /* or an erasure would count it as a value that stays */
         const bool is_stored = gs_name_split(mark->entry.key, &on.aggregate_type, &on.aggregate_id) &&
                                !gs_type_is_internal(on.aggregate_type) && !gs_change_is_foreign(core, &on) &&
                                !gs_erasure_has(core, on.aggregate_type, on.aggregate_id);

@@ -282,6 +282,12 @@ class Return(ReturnCase):
         self.assertEqual(self.ap.call("DELETE", f"/forks/{ids['ada'].split('-')[0]}/refused").status, 204)
         wait_for("the condition ends", lambda: "writes_lost" not in str(self.ap.call("GET", "/health").json))
 
+        # The events that skip the lost versions have no values that an erasure would leave in the log.
+        self.assertIn("gs.version.skipped", str(succeed(self.eu.call("GET", "/events/hero/ada")).json))
+        succeed(self.eu.call("POST", "/state/hero/ada/erase", {"reason": "on request"}))
+        wait_for("the removal", lambda: self.eu.call("GET", "/state/hero/ada/erase").json["status"] != "running", 60)
+        self.assertEqual(self.eu.call("GET", "/state/hero/ada/erase").json["status"], "completed")
+
     def test_a_merge_destroys_nothing_that_was_written_meanwhile(self) -> None:
         self.start()
         for name in ("kept", "deleted", "edited"):
