@@ -69,6 +69,15 @@ static int read_schema(struct gs_slice value, struct gs_backtest_job *job, struc
     return gs_problem_set(&fault->problem, error, field, "%s", problem.detail);
 }
 
+/* A check can quote the `data` of any event, also of one that has changed aggregates outside the token's patterns. */
+static int admit_check(const struct gs_request *request, const struct gs_backtest_job *job, struct gs_fault *fault) {
+    return job->rules.check.length == 0 || gs_principal_covers_type(request->principal, gs_text_slice("*"))
+               ? 0
+               : gs_problem_set(&fault->problem, GS_EFORBIDDEN, NULL,
+                                "the backtest of a check needs a token for all aggregates, because a check reads the "
+                                "data of events that also changed other types");
+}
+
 static int read_body(struct gs_request *request, struct gs_backtest_job *job, struct gs_fault *fault) {
     struct gs_slice body = {0};
     struct gs_slice values[MEMBERS] = {{0}};
@@ -78,6 +87,7 @@ static int read_body(struct gs_request *request, struct gs_backtest_job *job, st
     error = error != 0 ? error : gs_members_read(body, "", member_names, MEMBERS, values, &fault->problem);
     error = error != 0 ? error : read_type(request, values[TYPE], &backtest->type, fault);
     error = error != 0 ? error : read_schema(values[SCHEMA], job, fault);
+    error = error != 0 ? error : admit_check(request, job, fault);
     backtest->rules = &job->rules;
     backtest->scripts = request->service->scripts;
     backtest->until_ms = UINT64_MAX;
@@ -325,6 +335,9 @@ static int respond(struct gs_request *request, bool cancels, struct gs_response 
     if (!gs_principal_covers_type(request->principal, job->backtest.type)) {
         return gs_problem_set(&fault->problem, GS_EFORBIDDEN, NULL,
                               "the token's aggregates do not include those of the backtest");
+    }
+    if (admit_check(request, job, fault) != 0) {
+        return GS_EFORBIDDEN;
     }
     if (cancels) {
         atomic_store(&job->backtest.cancelled, true);

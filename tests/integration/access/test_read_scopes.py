@@ -47,6 +47,15 @@ class ReadScopes(unittest.TestCase):
             found = self.read(bearer, "/history?subject=player:ada").json["events"]
             self.assertEqual(len(found), 1 if first is withheld else 2)
 
+    def test_a_check_does_not_show_withheld_data(self):
+        check = {"check": "function check(before, after, event) return event.data.iban end"}
+        narrow, wide = (token("reader", "audit:read", aggregates=[each]) for each in ("elf/*", "*/*"))
+        results = [self.node.call("POST", "/rules/check", {"type": "elf", "schema": schema}, bearer=bearer)
+                   for schema, bearer in ((check, narrow), ({}, narrow), (check, wide))]
+        self.assertEqual([result.status == 403 for result in results], [True, False, False], results)
+        self.assertEqual([self.read(narrow, "/rules/checks/" + result.json["checkId"]).status
+                          for result in results[1:]], [200, 403])
+
     def test_the_reason_of_a_ban_needs_audit_read(self):
         self.subscribe("bans", "gs.ban")
         succeed(self.node.call("POST", "/subjects/eve/ban", {"reason": "aimbot"}))
