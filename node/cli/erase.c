@@ -1,16 +1,16 @@
-/* `globalstate erase`: erases one aggregate in all regions, or with --actor a subject (erase_subject.h). */
+/* `globalstate erase`: erases one aggregate or a player in all regions, or with --actor a subject (erase_subject.h). */
 #include "node/base/items.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/aggregate_path.h"
 #include "node/cli/command_line.h"
 #include "node/cli/connection.h"
-#include "node/cli/erase_player.h"
 #include "node/cli/erase_subject.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/cli/request.h"
 #include "node/cli/shards.h"
 #include "node/cli/show.h"
+#include "node/cli/subject_path.h"
 
 #include <globalstate/json_document.h>
 
@@ -46,7 +46,6 @@ static int send_to_all(struct gs_shards *shards, const char *path, const struct 
         return gs_cli_fail("erase", "only one shard has received the erasure, but after a split every shard needs it");
     }
     struct gs_cli_client client = {.shards = shards, .reports_body = true};
-    *unsealed = 0;
     while (gs_shards_next(shards)) {
         const int status = gs_cli_erase_post(&client, path, body);
         gs_shards_record(shards, status != 0 ? status : read_progress(&client, path, unsealed));
@@ -74,6 +73,7 @@ static int erase_aggregate(const char *name, const char *reason, struct gs_shard
     uint64_t unsealed = 0;
     const int unknown = status == 0 ? read_progress(&progress, path, &unsealed) : 0;
     if (status == 0 && shards->option == NULL && gs_show_flag(client.json, "needsAllShards")) {
+        unsealed = 0;
         status = send_to_all(shards, path, &body, &unsealed);
     }
     if (status == 0 && json) {
@@ -99,6 +99,99 @@ static int erase_aggregate(const char *name, const char *reason, struct gs_shard
     gs_cli_client_close(&progress);
     gs_cli_client_close(&client);
     return status != 0 ? status : unsealed > 0 ? EXIT_RETAINED : unknown;
+}
+
+static void print_name(const char *label, struct gs_slice aggregate, const char *after) {
+    gs_print("  %s ", label);
+    gs_show_print_text(aggregate, "aggregateType", "/");
+    gs_show_print_text(aggregate, "aggregateId", after);
+}
+
+static void print_player(struct gs_slice report, struct gs_shard shard) {
+    gs_shard_print_label(shard);
+    gs_show_print_text(report, "player", " in ");
+    gs_show_print_text(report, "region", ": ");
+    gs_show_print_text(report, "status", "\n");
+    for (struct gs_items each = gs_show_items(report, "erasures"); gs_items_next(&each);) {
+        gs_print("  erased at ");
+        gs_show_print_text(each.value, "erasedAt", ": ");
+        gs_show_print_text(each.value, "reason", "\n");
+    }
+    for (struct gs_items each = gs_show_items(report, "own"); gs_items_next(&each);) {
+        print_name("own", each.value, " (");
+        gs_show_print_text(each.value, "removal", "): ");
+        gs_show_print_text(
+            each.value, "status",
+            gs_show_flag(each.value, "blocksSignUp") ? "; an erased id cannot be used for a new sign-up\n" : "\n");
+    }
+    for (struct gs_items each = gs_show_items(report, "shared"); gs_items_next(&each);) {
+        print_name("shared", each.value, ": an erasure does not change it\n");
+    }
+    for (struct gs_items each = gs_show_items(report, "gaps"); gs_items_next(&each);) {
+        gs_print("%.*s\n", (int)gs_item_text(each.value).length, (const char *)gs_item_text(each.value).bytes);
+    }
+    if (gs_show_number(report, "unsealedEvents") > 0) {
+        gs_show_print_json(report, "unsealedEvents",
+                           " signed events still hold values, which only retention removes.\n");
+    }
+    if (gs_slice_is(gs_map_text(report, "status"), "running")) {
+        gs_print("The removal from disk continues; --dry-run reports its progress.\n");
+    }
+}
+
+/* Completes the erasure that one shard has reported, and adds its unsealed events to `*unsealed`. */
+static int finish_player(struct gs_shards all, struct gs_slice report, const struct gs_buffer *body,
+                         uint64_t *unsealed) {
+    int status = 0;
+    all.visited = 0;
+    all.failed = 0;
+    *unsealed += gs_show_number(report, "unsealedEvents");
+    for (struct gs_items each = gs_show_items(report, "own"); status == 0 && gs_items_next(&each);) {
+        const struct gs_slice type = gs_map_text(each.value, "aggregateType");
+        const struct gs_slice id = gs_map_text(each.value, "aggregateId");
+        char path[GS_AGGREGATE_PATH_SIZE];
+        (void)snprintf(path, sizeof path, "/state/%.*s/%.*s/erase", (int)type.length, (const char *)type.bytes,
+                       (int)id.length, (const char *)id.bytes);
+        if (gs_show_flag(report, "wasSplit") && gs_slice_is(gs_map_text(each.value, "removal"), "erase")) {
+            status = send_to_all(&all, path, body, unsealed);
+        }
+    }
+    return status == 0 && gs_slice_is(gs_map_text(report, "status"), "present")
+               ? gs_cli_fail("erase", "the player has written again; end the player's sessions, and erase again")
+               : status;
+}
+
+/* Erases the player in all shards, or only prints the lists if `reason` is NULL. */
+static int erase_player(struct gs_shards *shards, const char *player, const char *reason, bool json) {
+    if (!gs_connection_read_token(shards) || gs_shards_select_all(shards) != 0) {
+        return 1;
+    }
+    struct gs_cli_client client = {.shards = shards, .reports_body = true};
+    struct gs_buffer path = {};
+    struct gs_buffer body = {};
+    uint64_t unsealed = 0;
+    gs_buffer_text(&path, "/players/");
+    gs_percent_encode(player, &path);
+    gs_buffer_append(&path, "/erase", sizeof "/erase");
+    gs_json_object(&body, nullptr);
+    gs_json_text(&body, "reason", reason);
+    gs_json_end_object(&body);
+    while (gs_shards_next(shards)) {
+        int status = reason != nullptr ? gs_cli_erase_post(&client, (const char *)path.bytes, &body)
+                                       : gs_cli_request(&client, "GET", nullptr, "%s", path.bytes);
+        if (status == 0 && json) {
+            gs_show_print_value(client.json, "\n");
+        } else if (status == 0) {
+            print_player(client.json, shards->current);
+        }
+        status = status != 0 || reason == nullptr ? status : finish_player(*shards, client.json, &body, &unsealed);
+        gs_shards_record(shards, status);
+    }
+    gs_buffer_close(&path);
+    gs_buffer_close(&body);
+    gs_cli_client_close(&client);
+    const int status = gs_shards_finish(shards, GS_SHARDS_REPEAT);
+    return status == 0 && unsealed > 0 ? EXIT_RETAINED : status;
 }
 
 int gs_cli_erase(int argc, char **argv) {
@@ -138,7 +231,7 @@ int gs_cli_erase(int argc, char **argv) {
         return player == NULL || name != NULL || actor != NULL || hides_actor || url_count > 1 ||
                        shards.option != NULL || (reason == NULL && !is_preview)
                    ? gs_cli_usage("erase", "--player takes --reason or --dry-run, one --url, and no other target")
-                   : gs_cli_erase_player(&shards, player, is_preview ? NULL : reason, json);
+                   : erase_player(&shards, player, is_preview ? NULL : reason, json);
     }
     if (name != NULL && (actor != NULL || hides_actor || url_count > 1)) {
         return gs_cli_usage("erase",

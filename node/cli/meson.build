@@ -40,7 +40,6 @@ globalstate_exe = executable(
     'development.c',
     'drain.c',
     'erase.c',
-    'erase_player.c',
     'erase_subject.c',
     'events.c',
     'export.c',

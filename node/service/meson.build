@@ -211,7 +211,6 @@ service_lib = static_library(
     'request/request.c',
     'request/response.c',
     'request/steps.c',
-    'request/subrequest.c',
     'request/target.c',
     'request/timing.c',
     'request/view.c',

@@ -75,8 +75,9 @@ export async function erasePlayer(name, title, signal) {
     controls: h("label", null, "Enter “erase” to confirm", h("input", { name: "confirm", required: true, autocomplete: "off", spellcheck: "false" })),
     act: async ({ reason, form, options }) => {
       if (form.get("confirm") !== "erase") throw new InvalidInput("Enter the word “erase” to confirm the erasure.");
-      for (const item of join(await callAll("POST", pathOf(name, "erase"), { reason }, options)).own) {
-        if (item.needsAllShards) await callAll("POST", `/state/${at(item.aggregateType, item.aggregateId)}/erase`, { reason }, options);
+      const result = join(await callAll("POST", pathOf(name, "erase"), { reason }, options));
+      for (const item of result.wasSplit ? result.own : []) {
+        if (item.removal === "erase") await callAll("POST", `/state/${at(item.aggregateType, item.aggregateId)}/erase`, { reason }, options);
       }
     },
   });

@@ -4,6 +4,7 @@
 
 #include "gossip/actor.h"
 #include "node/base/items.h"
+#include "node/core/rules/rules.h"
 #include "node/core/rules/schema_split.h"
 #include "node/history/locate.h"
 #include "node/model/internal_types.h"
@@ -20,17 +21,18 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-enum { HOLDINGS_MAX = 50000, SCANNED_MAX = 100000, PAGE = 1000, ACCOUNT_VERSIONS_MAX = 64 };
+enum { LISTS_BYTES_MAX = 900 * 1024 /* one event records the lists */ };
+enum { SCANNED_MAX = 100000, PAGE = 1000, ACCOUNT_VERSIONS_MAX = 64 };
 
 enum query { BY_PREFIX, BY_ID, BY_SUB, BY_SCAN, QUERIES };
 
 struct type {
-    struct gs_slice name, access;
+    struct gs_slice name;
     uint64_t count;
+    struct gs_rules rules;
     bool has_id_rule, is_indexed;
-    bool is_traded;         /* `reader` can change, at the aggregate's home */
-    struct gs_slice reader; /* the first `read` rule that is a pointer, unless it is declared as a collection */
-    struct gs_path reader_path;
+    bool is_traded;               /* `reader` can change, at the aggregate's home */
+    const struct gs_path *reader; /* the first field in `read`, unless it is declared as a collection; or NULL */
 };
 
 struct search {
@@ -39,7 +41,7 @@ struct search {
     struct gs_shard shard;
     struct gs_table table;
     uint32_t capacity;
-    bool has_events;
+    size_t lists_bytes;
     struct type *types;
     uint32_t type_count, next; /* `next` is the current type, and later the current holding */
     enum query query;
@@ -70,10 +72,10 @@ static struct gs_slice parse(struct search *search, struct gs_slice json) {
     return keep_scratch(search);
 }
 
-/* Returns NULL for the node's own types, and for an aggregate of another shard. */
+/* Returns NULL for the node's own types, for an aggregate of another shard, and once the lists are too long. */
 static struct gs_player_item *add(struct search *search, struct gs_slice type, struct gs_slice id, bool is_known) {
     struct gs_holdings *holdings = search->holdings;
-    if (id.bytes == nullptr || !gs_id_valid(id) || gs_name_is_reserved(type) ||
+    if (search->lists_bytes > LISTS_BYTES_MAX || id.bytes == nullptr || !gs_id_valid(id) || gs_name_is_reserved(type) ||
         gs_is_foreign(search->shard, type, id)) {
         return nullptr;
     }
@@ -83,7 +85,7 @@ static struct gs_player_item *add(struct search *search, struct gs_slice type, s
     memcpy(bytes + type.length + 1, id.bytes, id.length);
     struct gs_slice key = gs_slice_make(bytes, type.length + 1 + id.length);
     struct gs_player_item *holding = (struct gs_player_item *)gs_table_find(&search->table, key);
-    if (holding == nullptr && holdings->count <= HOLDINGS_MAX) {
+    if (holding == nullptr) {
         key = keep(search, key);
         holding = gs_arena_alloc(search->arena, sizeof *holding);
         *holding = (struct gs_player_item){
@@ -92,10 +94,9 @@ static struct gs_player_item *add(struct search *search, struct gs_slice type, s
         (void)gs_arena_grow(search->arena, (void *)&holdings->items, holdings->count, &search->capacity, 16,
                             sizeof *holdings->items);
         holdings->items[holdings->count++] = holding;
+        search->lists_bytes += key.length + 3; /* with the longest header of a string */
     }
-    if (holding != nullptr) {
-        holding->is_known |= is_known;
-    }
+    holding->is_known |= is_known;
     return holding;
 }
 
@@ -105,52 +106,42 @@ static bool is_player(const struct search *search, struct gs_slice name) {
     return strcmp(gs_player_from_name(name).id, search->holdings->player.id) == 0;
 }
 
-static bool field_is_player(struct search *search, struct gs_slice state, struct gs_slice pointer) {
-    struct gs_arena arena = {};
+static bool field_is_player(const struct search *search, struct gs_slice state, const struct gs_path *path) {
     struct gs_buffer text = {};
-    struct gs_path path = {};
-    (void)gs_path_parse(pointer, &arena, &path);
-    for (uint32_t i = 0; i < path.depth && state.length > 0; i++) {
-        text.length = 0;
-        gs_json_write_string(path.names[i].bytes, path.names[i].length, &text);
+    for (uint32_t i = 0; i < path->depth && state.length > 0; i++) {
+        gs_json_write_string(path->names[i].bytes, path->names[i].length, &text);
         state = gs_json_open_member(state, gs_contents_of(&text));
+        text.length = 0;
     }
     const struct gs_slice name = gs_json_string(state);
-    text.length = 0;
     const bool matches = name.length > 0 &&
                          gs_json_parse((const char *)state.bytes, name.length + 2, 1, &text, nullptr) == 0 &&
                          is_player(search, gs_item_text(gs_contents_of(&text)));
     gs_buffer_close(&text);
-    gs_arena_close(&arena);
     return matches;
 }
 
-static bool is_pointer(struct gs_slice rule) {
-    return rule.length > 0 && rule.bytes[0] == '/';
-}
-
 /* An empty register counts as another player, like a free seat in a match. */
-static bool names_others(struct search *search, struct gs_slice rules, struct gs_slice state) {
+static bool names_others(const struct search *search, const struct gs_access_list *rules, struct gs_slice state) {
     bool found = false;
-    for (struct gs_items rule = gs_items_of(rules); !found && gs_items_next(&rule);) {
-        found = is_pointer(gs_item_text(rule.value)) && !field_is_player(search, state, gs_item_text(rule.value));
+    for (uint32_t i = 0; !found && i < rules->field_count; i++) {
+        found = !field_is_player(search, state, &rules->fields[i]);
     }
     return found;
 }
 
-static bool belongs(struct search *search, const struct type *type, const struct gs_player_item *holding,
+static bool belongs(const struct search *search, const struct type *type, const struct gs_player_item *holding,
                     struct gs_slice state) {
-    for (struct gs_items write = gs_items_of(gs_map_get(type->access, "write")); gs_items_next(&write);) {
-        if (names_others(search, gs_map_get(write.value, "who"), state)) {
+    const struct gs_access *access = &type->rules.access;
+    for (uint32_t i = 0; i < access->write_count; i++) {
+        if (names_others(search, &access->writes[i].who, state)) {
             return false;
         }
     }
-    if (type->has_id_rule && holding->is_named) {
-        return true;
+    if (type->has_id_rule || (gs_is_player_id(holding->id) && !holding->is_named)) {
+        return holding->is_named;
     }
-    const bool is_named =
-        gs_is_player_id(holding->id) ? holding->is_named : !type->has_id_rule && type->reader.length > 0;
-    return is_named && !names_others(search, gs_map_get(type->access, "read"), state);
+    return (type->reader != nullptr || gs_is_player_id(holding->id)) && !names_others(search, &access->read, state);
 }
 
 static struct type *find_type(const struct search *search, struct gs_slice name) {
@@ -197,6 +188,13 @@ static bool loses_data(const struct gs_holdings *holdings, const struct gs_event
     return loses;
 }
 
+/* True if the game has chosen this name of a member. Any other can be personal, such as the name of a character. */
+static bool is_field_name(const struct search *search, const struct gs_player_item *holding, struct gs_slice name) {
+    const struct gs_schema_field *field =
+        gs_schema_find(&find_type(search, holding->type)->rules.schema, &(struct gs_path){.depth = 1, .names = &name});
+    return find_type(search, name)->name.length > 0 || (field != nullptr && !gs_slice_is(field->declared, "*"));
+}
+
 static int check_account(struct search *search, struct gs_event_cursor *cursor, struct gs_player_item *holding) {
     const struct gs_past *past = cursor->past;
     struct gs_versions versions;
@@ -206,7 +204,9 @@ static int check_account(struct search *search, struct gs_event_cursor *cursor, 
         error = rebuild(search, past, holding, version);
         struct gs_json_walk member = gs_json_walk_into(gs_contents_of(&search->scratch));
         while (is_account && gs_json_walk_next(&member)) {
-            is_account = is_own_id(search->holdings, gs_json_string(member.open));
+            const struct gs_slice name = gs_json_string(member.name);
+            is_account =
+                is_field_name(search, holding, name) && is_own_id(search->holdings, gs_json_string(member.open));
         }
     }
     gs_versions_begin(&versions, past->reader, holding->type, holding->id,
@@ -260,7 +260,8 @@ static int judge_histories(struct gs_request *request, struct gs_response *, str
     if (count > 0) {
         qsort((void *)holdings->items, count, sizeof *holdings->items, compare_holdings);
     }
-    if (error == 0 && count == 0 && !search->has_events && holdings->record.length == 0 && search->shard.count == 0) {
+    if (error == 0 && count == 0 && !holdings->has_visible_events && holdings->record.length == 0 &&
+        search->shard.count == 0) {
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, "player",
                               "this region has no event, aggregate or erasure of the player %s; give the `sub` or the "
                               "player id, without \"player:\"",
@@ -273,33 +274,31 @@ static int judge_histories(struct gs_request *request, struct gs_response *, str
 
 static int read_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
 
-static int judge_state(struct gs_request *request, struct gs_response *, struct gs_fault *) {
+static int judge_state(struct gs_request *request, struct gs_response *, struct gs_fault *fault) {
     struct search *search = request->state;
     struct gs_player_item *holding = search->holdings->items[search->next++];
-    const struct gs_view *view = request->view;
-    const struct gs_slice json = view->exists ? view->json : gs_text_slice("{}");
-    holding->exists = view->exists;
-    holding->version = view->version;
-    holding->is_known |= view->exists || (view->version > 0 && !view->is_volatile);
-    holding->needs_deletion_only = view->is_volatile;
-    holding->is_own = belongs(search, find_type(search, holding->type), holding, gs_json_member(json, "state"));
-    (void)gs_time_parse(gs_json_string(gs_json_member(json, "updatedAt")), &holding->updated_ms);
-    return gs_step_then(request, read_state);
-}
-
-/* An erasure must not miss that another region has just given the aggregate to another player. */
-static int judge_newest(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    gs_request_set_view(request, gs_view_retain(gs_step_result(request)->result.read.views[0]), 1);
-    return judge_state(request, response, fault);
+    struct gs_command *command = gs_step_result(request);
+    const int error = gs_command_fault(command, fault);
+    if (error == 0) {
+        const struct gs_view *view = command->result.read.views[0];
+        const struct gs_slice json = view->exists ? view->json : gs_text_slice("{}");
+        holding->exists = view->exists;
+        holding->version = view->version;
+        holding->is_known |= view->exists || (view->version > 0 && !view->is_volatile);
+        holding->needs_deletion_only = view->is_volatile;
+        holding->is_own = belongs(search, find_type(search, holding->type), holding, gs_json_member(json, "state"));
+        (void)gs_time_parse(gs_json_string(gs_json_member(json, "updatedAt")), &holding->updated_ms);
+    }
+    gs_command_free(command);
+    return error != 0 ? error : gs_step_then(request, read_state);
 }
 
 static int read_state(struct gs_request *request, struct gs_response *, struct gs_fault *fault) {
     struct search *search = request->state;
     const struct gs_holdings *holdings = search->holdings;
-    if (holdings->count > HOLDINGS_MAX) {
-        return gs_problem_set(
-            &fault->problem, GS_ETOOBIG, "player",
-            "the player has more than %d aggregates; export and erase them and the subject separately", HOLDINGS_MAX);
+    if (search->lists_bytes > LISTS_BYTES_MAX) {
+        return gs_problem_set(&fault->problem, GS_ETOOBIG, "player",
+                              "the player has too many aggregates; export and erase them and the subject separately");
     }
     for (; search->next < holdings->count; search->next++) {
         struct gs_player_item *holding = holdings->items[search->next];
@@ -309,14 +308,13 @@ static int read_state(struct gs_request *request, struct gs_response *, struct g
         if (holding->is_erased) { /* no state is left to decide, but the status must cover an earlier erasure */
             holding->is_own |= !holding->is_recorded && is_player(search, gs_shard_tag(holding->id));
             holding->is_known = true;
-        } else if (request->method == GS_METHOD_POST && holding->is_known && type->reader.length > 0 &&
-                   type->is_traded) {
-            struct gs_command *command = gs_step_command(request, GS_COMMAND_READ);
+        } else if (holding->is_named || type->reader != nullptr) {
+            /* An erasure must not miss that another region has just given the aggregate to another player. */
+            const bool newest = request->method == GS_METHOD_POST && holding->is_known && type->is_traded;
+            struct gs_command *command = gs_command_new(GS_COMMAND_READ);
             request->view_key = (struct gs_read_key){holding->type, holding->id};
-            command->request.read = (struct gs_read_request){.keys = &request->view_key, .count = 1, .newest = true};
-            return gs_await_success(request, command, judge_newest);
-        } else if (holding->is_named || type->reader.length > 0) {
-            return gs_await_view(request, holding->type, holding->id, nullptr, judge_state);
+            command->request.read = (struct gs_read_request){.keys = &request->view_key, .count = 1, .newest = newest};
+            return gs_await_command(request, command, judge_state);
         } else {
             holding->is_own = false;
         }
@@ -337,7 +335,7 @@ static int take_page(struct gs_request *request, struct gs_response *, struct gs
     for (uint32_t i = 0; error == 0 && i < command->result.list.view_count; i++) {
         const struct gs_view *view = command->result.list.views[i];
         if (search->query != BY_SCAN || is_player(search, gs_view_id(view)) ||
-            (type->reader.length > 0 && field_is_player(search, gs_json_member(view->json, "state"), type->reader))) {
+            (type->reader != nullptr && field_is_player(search, gs_json_member(view->json, "state"), type->reader))) {
             (void)add(search, type->name, gs_view_id(view), true);
         }
     }
@@ -351,13 +349,13 @@ static int search_type(struct gs_request *request, struct gs_response *, struct 
     struct search *search = request->state;
     const struct type *type = &search->types[search->next];
     const struct gs_player_names *player = &search->holdings->player;
-    const bool needs_scan = type->reader.length > 0 && !type->is_indexed && !type->has_id_rule;
-    const bool needs_sub = player->sub.length == 0 && (type->reader.length > 0 || type->has_id_rule);
+    const bool needs_scan = type->reader != nullptr && !type->is_indexed && !type->has_id_rule;
+    const bool needs_sub = player->sub.length == 0 && (type->reader != nullptr || type->has_id_rule);
     if (needs_scan && type->count > SCANNED_MAX) {
-        return gs_problem_set(&fault->problem, GS_ENOTINDEXED, "player",
-                              "the type %.*s is too large to scan for the player; declare \"index\":true for %.*s",
-                              (int)type->name.length, (const char *)type->name.bytes, (int)type->reader.length,
-                              (const char *)type->reader.bytes);
+        return gs_problem_set(
+            &fault->problem, GS_ENOTINDEXED, "player",
+            "the type %.*s is too large to scan; declare \"index\":true for the first field in `read`",
+            (int)type->name.length, (const char *)type->name.bytes);
     }
     search->holdings->lacks_sub |= needs_sub && type->count > SCANNED_MAX;
     const bool is_wanted[QUERIES + 1] = {true, type->is_indexed, type->is_indexed && player->sub.length > 0,
@@ -372,13 +370,14 @@ static int search_type(struct gs_request *request, struct gs_response *, struct 
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
     struct gs_list_request *list = &command->request.list;
     *list = (struct gs_list_request){.type = type->name, .after = search->after, .limit = PAGE};
-    list->fields = (struct gs_view_fields){.paths = &type->reader_path, .count = type->reader.length > 0};
+    list->fields = (struct gs_view_fields){.paths = type->reader, .count = type->reader != nullptr};
     if (search->query == BY_PREFIX) {
         gs_buffer_printf(&search->scratch, "%s::", player->id);
         list->prefix = keep_scratch(search);
     } else if (search->query != BY_SCAN) {
         const struct gs_slice name = search->query == BY_ID ? gs_player_id(player) : player->sub;
-        gs_buffer_printf(&search->scratch, "%.*s:eq:", (int)type->reader.length, (const char *)type->reader.bytes);
+        gs_path_write(type->reader, &search->scratch);
+        gs_buffer_text(&search->scratch, ":eq:");
         gs_json_write_string(name.bytes, name.length, &search->scratch);
         search->where = keep_scratch(search);
         list->where = &search->where;
@@ -387,34 +386,28 @@ static int search_type(struct gs_request *request, struct gs_response *, struct 
     return gs_await_command(request, command, take_page);
 }
 
-static void read_rules(struct type *type, struct gs_slice rules, bool are_readers) {
-    for (struct gs_items each = gs_items_of(rules); gs_items_next(&each);) {
-        const struct gs_slice rule = gs_item_text(each.value);
-        type->has_id_rule |= gs_slice_is(rule, "id");
-        type->reader = are_readers && type->reader.length == 0 && is_pointer(rule) ? rule : type->reader;
-    }
-}
-
-static int take_schema(struct gs_request *request, struct gs_response *, struct gs_fault *) {
+static int take_schema(struct gs_request *request, struct gs_response *, struct gs_fault *fault) {
     struct search *search = request->state;
     struct type *type = &search->types[search->next];
+    const struct gs_access *access = &type->rules.access;
     if (request->view->exists) {
         gs_schema_show(parse(search, request->view->json), &search->scratch);
+        if (gs_rules_read(keep_scratch(search), search->arena, &type->rules, &(struct gs_problem){}) != 0) {
+            return gs_problem_set(&fault->problem, GS_EINVAL, "player", "this node cannot read the schema of %.*s",
+                                  (int)type->name.length, (const char *)type->name.bytes);
+        }
     }
-    const struct gs_slice schema = keep_scratch(search);
-    type->access = gs_map_get(schema, "access");
-    read_rules(type, gs_map_get(type->access, "read"), true);
-    for (struct gs_items write = gs_items_of(gs_map_get(type->access, "write")); gs_items_next(&write);) {
-        read_rules(type, gs_map_get(write.value, "who"), false);
+    type->has_id_rule = access->read.by_id;
+    for (uint32_t i = 0; i < access->write_count; i++) {
+        type->has_id_rule |= access->writes[i].who.by_id;
     }
-    const struct gs_slice field = gs_items_find(gs_map_get(schema, "fields"), type->reader);
-    if (type->reader.length == 0 || (field.length > 0 && !gs_slice_is(gs_map_text(field, "type"), "register")) ||
-        gs_path_parse(type->reader, search->arena, &type->reader_path) != 0) {
-        type->reader = (struct gs_slice){};
+    const struct gs_schema_field *field =
+        access->read.field_count > 0 ? gs_schema_find(&type->rules.schema, access->read.fields) : nullptr;
+    if (access->read.field_count > 0 && (field == nullptr || field->type == GS_TYPE_REGISTER)) {
+        type->reader = access->read.fields;
+        type->is_traded = type->rules.at_home && (field == nullptr || !field->immutable);
+        type->is_indexed = field != nullptr && field->index;
     }
-    type->is_traded =
-        gs_slice_is(gs_map_text(schema, "writes"), "home") && !gs_item_is_true(gs_map_get(field, "immutable"));
-    type->is_indexed = type->reader.length > 0 && gs_item_is_true(gs_map_get(field, "index"));
     (void)add(search, type->name, gs_player_id(&search->holdings->player), false);
     (void)add(search, type->name, search->holdings->player.sub, false);
     search->query = BY_PREFIX;
@@ -477,12 +470,14 @@ static int take_record(struct gs_request *request, struct gs_response *, struct 
     return gs_await_success(request, command, take_types);
 }
 
-static void add_event(struct search *search, const struct gs_event *event) {
+static void add_event(struct search *search, const struct gs_event_cursor *cursor) {
     struct gs_holdings *holdings = search->holdings;
+    const struct gs_event *event = cursor->event;
     if (!gs_actor_owns_event(event->actor, event->detached, holdings->subject)) {
         return;
     }
-    search->has_events = true;
+    holdings->has_visible_events |=
+        gs_actor_owns_event(gs_event_cursor_actor(cursor), gs_event_cursor_detached(cursor), holdings->subject);
     if (holdings->player.sub.length == 0 && gs_actor_has_name(event->actor, holdings->subject)) {
         const size_t skipped = sizeof GS_PLAYER_PREFIX - 1;
         holdings->player = gs_player_from_sub(
@@ -515,7 +510,7 @@ static int read_events(struct gs_request *request, struct gs_response *, struct 
         }
         for (position = scan.last; error == 0 && (error = gs_event_cursor_next(&cursor, &scan, &position, &number)) > 0;
              error = 0) {
-            add_event(search, cursor.event);
+            add_event(search, &cursor);
         }
     }
     gs_base_close(&base);

@@ -33,13 +33,15 @@ struct gs_holdings {
     struct gs_slice subject;       /* player:PLAYER_ID */
     struct gs_player_item **items; /* sorted by key */
     uint32_t count;
-    struct gs_slice record; /* the canonical state of gs.erased_subject/PLAYER_ID, or empty */
-    bool has_lost_events;   /* retention has removed events */
-    bool lacks_sub;         /* the `sub` is unknown, and a type that may use it was too large to scan */
+    struct gs_slice record;  /* the canonical state of gs.erased_subject/PLAYER_ID, or empty */
+    bool has_visible_events; /* the player has events that no erasure hides */
+    bool has_lost_events;    /* retention has removed events */
+    bool lacks_sub;          /* the `sub` is unknown, and a type that may use it was too large to scan */
 };
 
 /* Fills in `ret_holdings` for the player in the request's path, and continues with `next`. Fails rather than omit an
- * aggregate: GS_EINDEXING, GS_ENOTINDEXED, GS_ETOOBIG. GS_ENOTFOUND: a cluster without shards has no such player. */
+ * aggregate: GS_EINDEXING, GS_ENOTINDEXED, GS_ETOOBIG, GS_EINVAL. GS_ENOTFOUND: a cluster without shards has no such
+ * player. */
 int gs_await_holdings(struct gs_request *request, struct gs_holdings *ret_holdings, gs_step_fn next);
 
 /* Returns the map in a member of `record`, or an empty slice if the member is no list of an erasure. */

@@ -10,7 +10,7 @@
     summary: Export a player's data
     description: >-
       Returns the exports of the player's own aggregates and subject, and lists the shared aggregates. A page ends
-      after 16 MiB, so most players need one request. Continue until `next` is null.
+      after 16 MiB or 1,000 parts, so most players need one request. Continue until `next` is null.
     parameters:
       - name: cursor
         in: query
@@ -84,7 +84,9 @@ PlayerExport:
     gaps: &gaps {type: array, description: "Sentences that say what the response cannot cover, as after retention or a split.", items: {type: string}}
     parts:
       type: array
-      description: The pages of each own aggregate's export, and then those of the subject's. Ignore their `next`.
+      description: >-
+        The pages of each own aggregate's export, and then those of the subject's. Ignore their `next`. To protect other
+        players, only the subject's pages have a player's name, `data`, `metadata`, timers and audit entries.
       items: {$ref: "#/components/schemas/PlayerExportPart"}
     next: {type: string, nullable: true, description: "The `cursor` value for the next page, or null on the last page."}
 PlayerExportPart:
@@ -92,7 +94,7 @@ PlayerExportPart:
 PlayerErasure:
   type: object
   additionalProperties: false
-  required: [player, region, status, unsealedEvents, erasures, own, shared, gaps]
+  required: [player, region, status, unsealedEvents, wasSplit, erasures, own, shared, gaps]
   properties:
     player: *playerId
     region: {$ref: "#/components/schemas/Region"}
@@ -104,6 +106,7 @@ PlayerErasure:
         `present` if this region has data that no erasure covers. Otherwise the progress, as for an aggregate. The
         player has the first of these values that an own aggregate or the subject has.
     unsealedEvents: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The sum over the own aggregates. Unless it is 0, the erasure ends as `retained`."}
+    wasSplit: {type: boolean, description: "If true, also send the erasure of each erased aggregate to every other shard."}
     erasures:
       type: array
       items:
@@ -119,7 +122,7 @@ PlayerErasure:
       items:
         type: object
         additionalProperties: false
-        required: [aggregateType, aggregateId, removal, status]
+        required: [aggregateType, aggregateId, removal, blocksSignUp, status]
         properties:
           aggregateType: {$ref: "#/components/schemas/Name"}
           aggregateId: {$ref: "#/components/schemas/Name"}
@@ -127,11 +130,7 @@ PlayerErasure:
             type: string
             enum: [erase, delete]
             description: "`delete` for a volatile aggregate, and for an account that has only ever held the ids of own aggregates."
-          blocksSignUp: {type: boolean, description: "Present and true if the erased id is the player's, who can then never have this aggregate again."}
+          blocksSignUp: {type: boolean, description: "True if the erased id is the player's, who can then never have this aggregate again."}
           status: *status
-          waitsFor: {type: string, description: "As in the progress of the aggregate's erasure."}
-          awaitedRegions: {type: array, items: {$ref: "#/components/schemas/Region"}}
-          unsealedEvents: {$ref: "#/components/schemas/Count"}
-          needsAllShards: {type: boolean, description: "Present and true after a split. Send this aggregate's erasure to every shard."}
     shared: *shared
     gaps: *gaps

@@ -138,6 +138,40 @@ class Player(Case):
             self.assertEqual(node.files_with(b"SECRET"), [])
             self.assertNotIn("/players/" + SUB, node.call("GET", "/audit?limit=1000").body.decode())
 
+    def test_an_export_has_nothing_private_of_another_player(self):
+        self.start(EU)
+        self.put({"pet/p1": {"owner": ADA}})
+        succeed(self.node.call("PUT", "/actions/stroke", {
+            "players": True, "args": {"note": {"value": "string", "maxLength": 16}},
+            "source": WRITE.replace("args.type, args.id", "'pet', 'p1'")}))
+        succeed(self.node.call("POST", "/actions/stroke", {"note": "HERS"}, bearer=player(SUB)))
+        succeed(self.node.call("POST", "/actions/stroke", {"note": "HIS"}, bearer=player("bob@example.com")))
+        succeed(self.node.call("POST", f"/actions/stroke?player={BOB}", {"note": "FOR-HIM"}))
+        self.node.call("DELETE", "/state/pet/p1", bearer=player("bob@example.com"))
+        wait_for("the audit entry", lambda: "bob@" in str(self.node.call("GET", "/state/pet/p1/export").json["audit"]))
+        export = succeed(self.settled("GET", SUB, call="export"))
+        self.assertEqual([mark for mark in ("HERS", "HIS", "FOR-HIM", "bob@", BOB) if mark.encode() in export.body],
+                         ["HERS"])
+        self.assertEqual([one["ops"][0]["path"] for one in export.json["parts"][0]["events"][1:]], ["/visits"] * 3)
+
+    def test_a_later_write_to_a_shared_aggregate_is_not_completed(self):
+        self.start(EU)
+        for by_server in (False, True):
+            self.visit("room/lobby", by_server)
+            self.assertEqual(self.report()["status"], "present")
+            succeed(self.erase())
+            self.wait_status("completed")
+
+    def test_the_longest_lists_fit_into_one_event(self):
+        self.start(EU)
+        for first in range(0, 6750, 2250):
+            succeed(self.node.call("POST", "/events", {"events": [
+                {"eventType": "met", "metadata": {"player": ADA}, "changes": [
+                    change(f"room/{first + start + number:0128}", increment("/n")) for number in range(250)]}
+                for start in range(0, 2250, 250)]}))
+        self.assertEqual(len(succeed(self.erase("r" * 200)).json["shared"]), 6750)
+        self.assertEqual(len(self.wait_status("completed")["shared"]), 6750)
+
     def test_the_starter_of_init_keeps_everything_in_the_players_aggregate(self):
         self.cluster = self.enterContext(Cluster(PROGRAM, (EU,)))
         self.node, game = self.cluster[EU], self.cluster.directory + "/game"
@@ -185,12 +219,16 @@ class Player(Case):
         self.put({"hero/h1": {"owner": ADA}, f"account/{ADA}": {"hero": "h1", "email": "SECRET"}})
         self.put({f"account/{ADA}": {"hero": "h1"}, f"wallet/{ADA}": {"hero": "h1"}})
         succeed(self.node.call("POST", "/events", event(f"wallet/{ADA}", data={"email": "SECRET"})))
+        put_schema(self.node, "login", {"fields": {"/main": {"type": "register"}, "/*": {"type": "register"}}})
+        self.put({f"login/{ADA}": {"main": "h1"}})
+        self.assertEqual(keys(item for item in self.report()["own"] if item["removal"] == "delete"), {f"login/{ADA}"})
+        self.put({f"login/{ADA}": {"main": "h1", "SECRET": "h1"}})
         self.assertEqual({item["removal"] for item in succeed(self.erase()).json["own"]}, {"erase"})
 
     def test_a_repetition_completes_an_erasure_after_a_crash(self):
         self.start(EU)
         heroes = [f"hero/h{number}" for number in range(300)]
-        for first in range(0, 2100, 700):  # the lists need several events
+        for first in range(0, 2100, 700):
             succeed(self.node.call("POST", "/events", {"events": [
                 event(f"room/r{first + number}", increment("/n"), metadata={"player": ADA}) for number in range(700)]}))
         succeed(self.node.call("POST", "/events", {"events": [event(name, assign("/owner", ADA)) for name in heroes]}))
@@ -236,8 +274,10 @@ class Player(Case):
         self.put({"hero/h1": {"owner": ADA}})
         self.assertEqual([self.settled("POST", name, body).status for name, body in (
             ("player:" + SUB, {"reason": "typo"}), (SUB, {}), ("x" * 257, {"reason": "long"}))], [404, 400, 400])
-        self.assertEqual(self.node.call("GET", f"/players/{SUB}/erase", bearer=token("support", "state:read")).status,
-                         403)
+        for bearer in (token("support", "state:read"), token("support", aggregates=["hero/*"]), player(SUB)):
+            self.assertEqual([self.node.call(method, f"/players/{SUB}/{call}", body, bearer=bearer).status
+                              for method, call, body in (("GET", "export", None), ("GET", "erase", None),
+                                                         ("POST", "erase", {"reason": "r"}))], [403] * 3)
         self.assertEqual(self.command("erase", "--player", SUB).returncode, 2)
         self.assertEqual(self.node.state("hero/h1"), {"owner": ADA})
 

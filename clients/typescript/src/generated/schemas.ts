@@ -209,11 +209,10 @@ export type Peer = { region: Region; address: string; state: "alive" | "suspect"
     | null; roundTripMs: number | null; lag: { events: Count; bytes: Count; seconds: number }; vector: VectorClock };
 export type Peers = { peers: Peer[] };
 export type PlayerErasure = { player: string; region: Region; needsAllShards?: boolean; status: "present" | "running"
-    | "retained" | "completed"; unsealedEvents: Count; erasures: Array<{ reason: string; erasedBy: string;
-    erasedAt: Time }>; own: Array<{ aggregateType: Name; aggregateId: Name; removal: "erase" | "delete";
-    blocksSignUp?: boolean; status: "present" | "running" | "retained" | "completed"; waitsFor?: string;
-    awaitedRegions?: Region[]; unsealedEvents?: Count; needsAllShards?: boolean }>; shared: Array<{ aggregateType: Name;
-    aggregateId: Name }>; gaps: string[] };
+    | "retained" | "completed"; unsealedEvents: Count; wasSplit: boolean; erasures: Array<{ reason: string;
+    erasedBy: string; erasedAt: Time }>; own: Array<{ aggregateType: Name; aggregateId: Name; removal: "erase"
+    | "delete"; blocksSignUp: boolean; status: "present" | "running" | "retained" | "completed" }>; shared: Array<{
+    aggregateType: Name; aggregateId: Name }>; gaps: string[] };
 export type PlayerExport = { player: string; region: Region; needsAllShards?: boolean; shared: Array<{
     aggregateType: Name; aggregateId: Name }>; gaps: string[]; parts: PlayerExportPart[]; next: string | null };
 export type PlayerExportPart = StateExport | SubjectExport;
