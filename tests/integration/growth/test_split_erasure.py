@@ -205,6 +205,7 @@ class Erasure(unittest.TestCase):
                     feed = self.ok(node, "GET", "/events?limit=1000")["events"]
                     self.assertEqual([one["eventType"] for one in feed].count("gs.erase"), count)
 
+                cluster.write(cluster.token_file, token("support"))  # a subject cannot erase itself
                 self.assertEqual(erase_command(cluster, router.url, "--actor", actor).returncode, 0)
                 wait_for("the subject's data is removed", lambda: not any(map(marks_in_files, nodes)), PATIENCE)
 
