@@ -484,7 +484,11 @@ static void add_event(struct search *search, const struct gs_event_cursor *curso
             keep(search, gs_slice_make(event->actor.bytes + skipped, event->actor.length - skipped)));
     }
     for (uint32_t i = 0; i < event->change_count; i++) {
-        (void)add(search, event->changes[i].aggregate_type, event->changes[i].aggregate_id, true);
+        struct gs_player_item *holding =
+            add(search, event->changes[i].aggregate_type, event->changes[i].aggregate_id, true);
+        if (holding != nullptr) {
+            holding->is_written = true;
+        }
     }
 }
 
@@ -521,6 +525,18 @@ static int read_events(struct gs_request *request, struct gs_response *, struct 
                                       nullptr, take_record);
 }
 
+static int take_peers(struct gs_request *request, struct gs_response *, struct gs_fault *) {
+    struct search *search = request->state;
+    const struct gs_status_result *status = &gs_step_result(request)->result.status;
+    for (uint32_t i = 0; i < status->peer_count; i++) {
+        const struct gs_peer_report *peer = &status->peers[i];
+        if (peer->reach == GS_REACH_NONE && !peer->is_retired) {
+            search->holdings->unreachable = gs_arena_copy(search->arena, peer->region, strlen(peer->region) + 1);
+        }
+    }
+    return gs_await_look(request, read_events);
+}
+
 int gs_await_holdings(struct gs_request *request, struct gs_holdings *ret_holdings, gs_step_fn next) {
     struct gs_slice name = {};
     if (gs_subject_read(request, &name, &request->fault) != 0) {
@@ -539,7 +555,7 @@ int gs_await_holdings(struct gs_request *request, struct gs_holdings *ret_holdin
                      (const char *)verb.bytes);
     gs_buffer_byte(&search->scratch, '\0');
     request->head.path = (const char *)keep_scratch(search).bytes;
-    return gs_await_look(request, read_events);
+    return gs_await_success(request, gs_step_command(request, GS_COMMAND_STATUS), take_peers);
 }
 
 void gs_holdings_begin_item(const struct gs_player_item *holding, struct gs_buffer *out) {
@@ -554,10 +570,13 @@ void gs_holdings_write(const struct gs_request *request, const struct gs_holding
     if (request->service->shard.count > 1) {
         gs_json_bool(out, "needsAllShards", true);
     }
+    bool has_unattributed = false;
     gs_json_array(out, "shared");
     for (uint32_t i = 0; i < holdings->count; i++) {
-        if (!holdings->items[i]->is_own) {
-            gs_holdings_begin_item(holdings->items[i], out);
+        const struct gs_player_item *holding = holdings->items[i];
+        has_unattributed |= holding->is_own && !holding->is_named && !holding->is_written && !holding->is_recorded;
+        if (!holding->is_own) {
+            gs_holdings_begin_item(holding, out);
             gs_json_end_object(out);
         }
     }
@@ -572,6 +591,17 @@ void gs_holdings_write(const struct gs_request *request, const struct gs_holding
         gs_json_text(out, nullptr,
                      "No event has the player's sub. The lists lack aggregates that name the player by it, unless you "
                      "give the sub.");
+    }
+    if (has_unattributed) {
+        gs_json_text(out, nullptr,
+                     "Servers write the player's aggregates without metadata.player. The lists lack such aggregates "
+                     "that were deleted or have expired; erase those by their ids.");
+    }
+    if (holdings->unreachable != nullptr) {
+        gs_json_format(out, nullptr,
+                       "The region %s is unreachable. The lists lack what the player has gained there since; repeat "
+                       "the request when it is back.",
+                       holdings->unreachable);
     }
     if (gs_gateway_is_successor(request->service->gateway)) {
         gs_json_text(out, nullptr,

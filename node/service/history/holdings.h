@@ -22,6 +22,7 @@ struct gs_player_item {
     bool is_named;    /* the id is the player's id or `sub` */
     bool is_known;    /* it has been written at some time */
     bool is_recorded; /* an erasure has listed it */
+    bool is_written;  /* an event of the player has changed it */
     /* It is volatile, or is an account that has only ever held the ids of the player's aggregates. Deletion then leaves
      * no values, and keeps the id usable. */
     bool needs_deletion_only;
@@ -34,6 +35,7 @@ struct gs_holdings {
     struct gs_player_item **items; /* sorted by key */
     uint32_t count;
     struct gs_slice record;  /* the canonical state of gs.erased_subject/PLAYER_ID, or empty */
+    const char *unreachable; /* a region whose latest writes may be missing, or NULL */
     bool has_visible_events; /* the player has events that no erasure hides */
     bool has_lost_events;    /* retention has removed events */
     bool lacks_sub;          /* the `sub` is unknown, and a type that may use it was too large to scan */

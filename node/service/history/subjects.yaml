@@ -89,7 +89,7 @@ SubjectErase:
   additionalProperties: false
   properties:
     cursor: {type: string, description: "The `next` value of the previous response. With it, the request only waits."}
-    hideActor: {type: boolean, enum: [true], description: "An erasure always hides the actor."}
+    hideActor: {type: boolean, description: "It must not be false, because an erasure always hides the actor."}
 SubjectErased:
   type: object
   additionalProperties: false

@@ -106,8 +106,10 @@ class Player(Case):
         before = {name: self.node.state(name) for name in shared | set(UNRELATED)}
         for name in (SUB, ADA):
             preview = self.report(name)
-            self.assertEqual((preview["status"], keys(preview["own"]), keys(preview["shared"]), preview["gaps"]),
-                             ("present", own, shared, []))
+            self.assertEqual((preview["status"], keys(preview["own"]), keys(preview["shared"])),
+                             ("present", own, shared))
+            gap, = preview["gaps"]
+            self.assertIn("Servers write the player's aggregates without metadata.player", gap)
         self.assertEqual(keys(item for item in preview["own"] if item["removal"] == "delete"),
                          {f"account/{ADA}", f"presence/{ADA}"})
         self.assertEqual(keys(item for item in preview["own"] if item.get("blocksSignUp")),
@@ -294,14 +296,24 @@ class Player(Case):
         self.assertIn("sub", self.report(ADA)["gaps"][0])
         self.assertEqual(self.settled("POST", "bob", {"reason": "ticket 1"}).json["code"], "too_large")
 
+    def test_an_unreachable_region_is_reported(self):
+        self.start(EU, US)
+        self.visit(f"wallet/{ADA}")
+        self.assertEqual(self.report()["gaps"], [])
+        self.cluster[US].kill()
+        gap, = wait_for("the gap", lambda: self.report()["gaps"], 60)
+        self.assertIn("us-east is unreachable", gap)
+        done = self.command("erase", "--player", SUB, "--reason", "ticket 1")
+        self.assertIn(gap, done.stdout, done.stderr)
+
     def test_retention_is_reported(self):
         self.start(EU, GS_RETENTION="1s", GS_ACK_INTERVAL="200")
         self.put({"hero/h1": {"owner": ADA}, f"account/{ADA}": {"hero": "h1"}})
 
         def has_gap():
             succeed(self.node.call("POST", "/events", {"events": [event("tick/t", increment("/n"))] * 100}))
-            return self.report()["gaps"]
-        self.assertIn("Retention", wait_for("retention has removed events", has_gap, 120, every=0.5)[0])
+            return [gap for gap in self.report()["gaps"] if "Retention" in gap]
+        wait_for("retention has removed events", has_gap, 120, every=0.5)
         self.assertEqual([item["removal"] for item in succeed(self.erase()).json["own"]], ["delete", "erase"])
 
     def test_the_command_covers_all_shards_after_a_split(self):

@@ -323,7 +323,7 @@ export type StorageAnalytics = { bytes: Count; estimatedBytesAtRetention: Int | 
     kind: "history" | "audit" | "states" | "other"; bytes: Count; estimatedBytesPerDay: Int | null }>; largest: Array<{
     aggregateType: Name; aggregateId: Name; memoryBytes: Count }> };
 export type StreamTicket = { ticket: string; expiresAt: Time };
-export type SubjectErase = { cursor?: string; hideActor?: true };
+export type SubjectErase = { cursor?: string; hideActor?: boolean };
 export type SubjectErased = { subject: string; actorHidden?: boolean; events: Count; erased: Count; records: Count;
     lookedThrough: Count; of: Count; next: string | null };
 export type SubjectErasureProgress = { subject: string; region: string; status: "running" | "completed" };
