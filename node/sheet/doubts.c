@@ -90,6 +90,12 @@ struct gs_sheet_doubt gs_sheet_doubts_find(const struct gs_sheet_doubts *doubts,
             doubts->not_boolean.line > 0 ? &doubts->not_boolean : &doubts->not_switch,
             "turns the column's booleans into text, and \"FALSE\" is true in Lua; correct the cell", boolean};
     }
+    if (is_text && doubts->has_switch && column->numbers > 0 && (doubts->booleans + column->numbers) * 4 >= open) {
+        return (struct gs_sheet_doubt){&doubts->not_boolean, /* as in a table of settings */
+                                       "shares its column with other types, so all cells become text, and \"FALSE\" is "
+                                       "true in Lua; give each type its own column",
+                                       GS_SHEET_ANY};
+    }
     if (is_text && doubts->no.line > 0 &&
         (doubts->has_yes ? doubts->booleans * 2 > open : doubts->has_word_for_no && doubts->booleans == open)) {
         return (struct gs_sheet_doubt){&doubts->no, "may be false, or text, which is true in Lua; write TRUE and FALSE",

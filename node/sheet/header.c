@@ -110,7 +110,7 @@ static bool is_row_of_types(const struct gs_sheet_head *head, const struct gs_sh
     if (has_evident_type(head, each)) {
         return (each->types > 1 && each->types * 2 >= filled) || is_type(cell_at(each, key));
     }
-    return each->types > 1 && each->types * 2 >= filled && (filled > 2 || !is_named_item(each, key)) &&
+    return each->types > 1 && each->types * 2 >= filled && (each->types > 2 || !is_named_item(each, key)) &&
            (is_type(cell_at(each, key)) || cell_at(each, key)->kind == GS_SHEET_EMPTY);
 }
 
@@ -455,16 +455,28 @@ static int read_types(const struct gs_sheet_head *head, struct gs_sheet *sheet, 
     return 0;
 }
 
+/* True for a description such as "sword,Sword,free,free", whose id has the style of the next row's. */
+static bool may_be_data(const struct gs_sheet_head *head, const struct gs_sheet *sheet,
+                        const struct gs_sheet_head_row *each) {
+    const struct gs_sheet_head_row *data = sheet->lacks_ids ? nullptr : find_numbers(head, each);
+    if (data == nullptr || count_echoes(sheet, each) > 1 || !gs_sheet_id_is_valid(cell_at(each, sheet->id)->text)) {
+        return false;
+    }
+    const int own = (uint8_t)*text_at(each, sheet->id), next = (uint8_t)*text_at(data, sheet->id);
+    return (islower(own) && islower(next)) || (isupper(own) && isupper(next));
+}
+
+static int refuse_first_row(const struct gs_sheet_head_row *each, struct gs_problem *problem) {
+    return gs_problem_set(problem, GS_EINVAL, "",
+                          "line %llu may describe the columns, or be data; begin it with \"# \", or move it to the end",
+                          (unsigned long long)each->row.line);
+}
+
 static int check_first_row(const struct gs_sheet_head *head, const struct gs_sheet *sheet,
                            const struct gs_sheet_head_row *each, struct gs_problem *problem) {
     const uint32_t echoes = each->numbers == 0 ? count_echoes(sheet, each) : 0;
     const bool is_alone = each + 1 < head->rows + head->count && count_echoes(sheet, each + 1) == 0;
-    return echoes < 2 || echoes * 2 < each->filled || !is_alone
-               ? 0
-               : gs_problem_set(
-                     problem, GS_EINVAL, "",
-                     "line %llu may describe the columns, or be data; begin it with \"# \", or move it to the end",
-                     (unsigned long long)each->row.line);
+    return echoes < 2 || echoes * 2 < each->filled || !is_alone ? 0 : refuse_first_row(each, problem);
 }
 
 int gs_sheet_head_apply(const struct gs_sheet_head *head, const struct gs_sheet_options *options,
@@ -488,6 +500,9 @@ int gs_sheet_head_apply(const struct gs_sheet_head *head, const struct gs_sheet_
         if (each->filled > 0 && gs_sheet_is_comment(sheet, &each->row)) {
             numbered = numbered == NULL && isdigit(text_at(each, each->first)[1]) ? each : numbered;
         } else if (is_description(head, sheet, each)) {
+            if (may_be_data(head, sheet, each)) {
+                return refuse_first_row(each, problem);
+            }
             sheet->skipped_line = sheet->skipped_line > 0 ? sheet->skipped_line : each->row.line;
             sheet->last_header_line = each->row.line;
         } else {

@@ -120,7 +120,7 @@ static int reject(struct gs_slice id, const char *why, struct gs_problem *proble
 
 bool gs_sheet_id_is_total(struct gs_slice id) {
     static const char *const totals[] = {"total", "totals", "sum",    "summe", "gesamt",
-                                         "somme", "suma",   "total:", "sum:"};
+                                         "somme", "suma",   "total:", "sum:",  "subtotal"};
     for (size_t i = 0; i < sizeof totals / sizeof totals[0]; i++) {
         if (strlen(totals[i]) == id.length && strncasecmp(totals[i], (const char *)id.bytes, id.length) == 0) {
             return true;

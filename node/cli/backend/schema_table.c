@@ -467,6 +467,10 @@ static const char *find_decimal_remedy(const struct table_reader *reader) {
                                  reader->sheet.separator != ';' && !reader->locale.has_mark[1];
     column.kind = GS_SHEET_INTEGER;
     if (is_open && column.exact == 0 && gs_sheet_column_decide(&column, reader->locale, NULL) == 0) {
+        if (strchr(column.any_mark.text, ',') != NULL) {
+            return "; write a list as [1,2], end the column's name with :integer for thousands, or write a fourth "
+                   "decimal";
+        }
         return may_be_fraction ? "; end the column's name with :number for decimals, or :integer for thousands"
                                : "; end the column's name with :integer for thousands, or write a fourth decimal";
     }
@@ -486,7 +490,7 @@ static const char *find_remedy(const struct table_reader *reader, const char *op
                                               : "; correct the id, or name the column id:text"},
         {"--dates", "; write dates as 2026-01-31, or end the column's name with :text"},
         {"--decimal", find_decimal_remedy(reader)},
-        {"--numbers", "; end the column's name with :number or :text"},
+        {"--numbers", "; write a list as [1,2], or end the column's name with :number or :text"},
     };
     for (size_t i = 0; i < sizeof remedies / sizeof remedies[0]; i++) {
         if (strstr(options, remedies[i][0]) != NULL) {

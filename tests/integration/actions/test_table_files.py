@@ -219,13 +219,15 @@ class TableFiles(unittest.TestCase):
                  "id,name,price\nstring,String,5\nlong,Long,7\n", "id,name\nlong_sword,Long sword\n",
                  "color,id\n#ff0000,red\n#00ff00,green\n", "id,note\nplain,\nrare,shiny\n", "id,a,b\n0,,\n1,x,y\n",
                  "id,a,b\nx,,\ny,,\n", "Tier 1,Tier 2\naxe,bow\n", "key,langs\na,en|id|de\nb,fr|ja|ko\n",
-                 "id,a,b\nno_sound,,\nui_click,x,y\n", "tag,n\n#general,5\n#trade,7\n"]
+                 "id,a,b\nno_sound,,\nui_click,x,y\n", "tag,n\n#general,5\n#trade,7\n",
+                 "id,name,kind\nfloat,Float,lure\nrod,Rod,tool\n", "id,en,de\ndate,Date,Datum\nok,OK,OK\n"]
         self.check_rows({text: [{"id": at, **{name: int(cell) if cell.isdigit() else cell
                                               for name, cell in row.items() if cell}}
                                 for at, row in enumerate(csv.DictReader(io.StringIO(text)), 1)] for text in texts})
 
     def test_two_readings_store_nothing(self) -> None:
         both = {"id,name,price\nKey,Shown name,Gold\na,Axe,20\nb,Bow,90\n": "line 2 may describe the columns",
+                "id,buy,sell\nstring,int,int\naxe,free,free\nbow,5,2\n": "line 3 may describe the columns",
                 "id,skin\nrope,rope\nstring,string\n": "line 3 may be a row of types",
                 "id,name\nIdentifier,Shown name\nrope,Rope\n": "line 2 may describe the columns",
                 "id,a,b\nstring,Rarity,Sprite\nx,rare,y\n": "line 2 may be a row of types",
@@ -234,6 +236,9 @@ class TableFiles(unittest.TestCase):
         tables = {"id,name,price\npotions,,\na,A,20\n": ':2: "potions" may be a heading',
                   "id,price\na,20\nWeapons,\nb,5\n": ':3: "Weapons" may be a heading',
                   "name,price\nWeapons,\nAxe,5\n": ':2: "Weapons" may be a heading',
+                  "id,value\nenergy,10\npvp,FALSE\nmotd,Hello\nurl,none\n": ':2: .*"FALSE" is true in Lua',
+                  "id,price\naxe,5\nSubtotal,5\n": ":3: .* a row of totals",
+                  'id,items\na,"101,102"\n': "write a list as",
                   "item,price\naxe,ID\nbow,5\n": "line 1 or 2 may be the header",
                   "code,land\nDE,Germany\n\nID,Indonesia\nJP,Japan\n": "line 1 or 4 may be the header",
                   "Quests,Season 3\nquest,reward\nhunt,chest\n": "line 1 may be the header, or a title",
