@@ -48,22 +48,29 @@ struct gs_shape gs_lint_keys_of(struct gs_facts *facts, struct gs_shape iterator
     return (struct gs_shape){.kind = may_be_integer ? GS_SHAPE_ID : GS_SHAPE_UNKNOWN};
 }
 
+/* A computed number, or one from a state, is more likely a position. */
+static bool is_id(const struct gs_facts *facts, struct gs_shape key) {
+    return key.kind == GS_SHAPE_ID || (key.kind == GS_SHAPE_ROW && type_of(facts, key) == GS_LINT_NUMBER);
+}
+
 void gs_lint_keys_note(struct gs_facts *facts, struct gs_shape table, struct gs_shape key, int line) {
     if (table.kind != GS_SHAPE_LITERAL) {
         return;
     }
     struct gs_shape_literal *literal = table.literal;
-    /* A computed number, or one from a state, is more likely a position. */
-    const bool is_id = key.kind == GS_SHAPE_ID || (key.kind == GS_SHAPE_ROW && type_of(facts, key) == GS_LINT_NUMBER);
-    literal->has_other_keys = literal->has_other_keys || !is_id;
+    literal->has_other_keys = literal->has_other_keys || !is_id(facts, key);
     literal->id_line = line;
 }
 
-/* A set has no useful order, so an argument is hardly a position in it. */
+/* A set has no useful order, so an argument is hardly a position in it, unless it is a number and the code uses the
+ * element. `facts->token` follows the index. */
 void gs_lint_keys_check_index(struct gs_facts *facts, struct gs_shape table, struct gs_shape key, int line) {
     const enum gs_lint_type type = table.kind == GS_SHAPE_STATE ? type_of(facts, table) : GS_LINT_UNKNOWN;
-    if ((type == GS_LINT_SET && key.kind == GS_SHAPE_INPUT) ||
-        ((type == GS_LINT_SET || type == GS_LINT_LIST) && type_of(facts, key) == GS_LINT_STRING)) {
+    if (type == GS_LINT_SET && is_id(facts, key) && gs_token_is_any(facts->token->text, "then and")) {
+        gs_facts_say(facts, facts->lint->is_action, line,
+                     "a number finds a position in a set, and not an element; search it with ipairs");
+    } else if ((type == GS_LINT_SET && key.kind == GS_SHAPE_INPUT) ||
+               ((type == GS_LINT_SET || type == GS_LINT_LIST) && type_of(facts, key) == GS_LINT_STRING)) {
         gs_facts_say(facts, type == GS_LINT_SET && facts->lint->is_action, line,
                      "a string finds at most a position in a set, list, log or leaderboard; search it with ipairs, or "
                      "use tonumber for a position");

@@ -300,6 +300,8 @@ function run(ctx, args)
   local guild, quest = ctx.read("guild", "a"), ctx.data("quests")[args.name]
   print(has(guild.tags, "a"), has(guild.tags, ctx.player))
   print((guild.tags or {})[args.any]) -- !! string
+  if guild.tags[args.n] then ctx.reject("claimed") end -- !! number
+  if not guild.tags[quest.n] and guild.deck[args.n] then ctx.reject("new") end -- !! number
   print(guild.deck[args.name]) -- ! string
   print(guild.deck[args.n .. "x"]) -- ! string
   print(guild.deck[quest.id]) -- ! string
