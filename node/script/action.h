@@ -130,8 +130,8 @@ struct gs_script_outcome {
     struct gs_slice warning; /* the likely mistakes, as lines of UTF-8 that begin with their location; or empty */
     /* The cost of the run. It is GS_SCRIPT_STEPS_MAX if the run exceeded the time limit. */
     uint32_t steps;
+    uint32_t copies; /* the calls of table.copy; a callback may read this during the run */
     bool has_drawn;  /* the function has called ctx.random */
-    bool has_copied; /* it has called table.copy; a callback may read this during the run */
 };
 
 /* Compiles `source` and runs its top-level code once. `libraries` is a canonical map from names to sources, or empty; a

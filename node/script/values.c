@@ -530,7 +530,7 @@ static void copy(lua_State *lua, int index, uint32_t depth) {
 
 static int table_copy(lua_State *lua) {
     if (gs_room_of(lua)->context != NULL) {
-        gs_room_of(lua)->context->outcome->has_copied = true;
+        gs_room_of(lua)->context->outcome->copies++;
     }
     lua_settop(lua, 1);
     copy(lua, 1, 0);

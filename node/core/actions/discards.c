@@ -16,6 +16,7 @@ enum { BYTES_PER_STEP = 64, COMPARISONS_PER_STEP = 16 };
 struct gs_watched_op {
     uint32_t index;    /* among the target's operations */
     uint32_t list_end; /* the end of the list that ctx.change received it in */
+    uint32_t copies;   /* that the function had made by then */
     bool is_named;
 };
 
@@ -197,10 +198,15 @@ static int check_replacement(struct gs_action_run *run, const struct gs_action_t
     const bool saves_state =
         gs_op_sets_document(later) && (earlier->kind != GS_OP_UNSET || (earlier->path.depth > 0 && target->is_read));
     const bool may_save_copy = later->kind == GS_OP_SET && later->path.depth < earlier->path.depth &&
-                               run->outcome->has_copied && target->is_read;
+                               run->outcome->copies > 0 && target->is_read;
+    /* A helper that copies, edits and saves a map starts from the old state each time. */
+    const bool saves_new_copy = earlier->kind == GS_OP_SET && gs_items_of(earlier->value).is_map &&
+                                later->kind == GS_OP_SET && gs_items_of(later->value).is_map &&
+                                later->path.depth == earlier->path.depth && run->outcome->copies > watched->copies &&
+                                target->is_read;
     /* One list has the meaning that it has in a PATCH, unless it saves a copy. */
     const bool is_named = watched->is_named && later >= target->change->ops + watched->list_end;
-    if (!saves_state && !may_save_copy && !is_named) {
+    if (!saves_state && !may_save_copy && !saves_new_copy && !is_named) {
         return 0;
     }
     struct gs_buffer stored = {};
@@ -215,7 +221,7 @@ static int check_replacement(struct gs_action_run *run, const struct gs_action_t
     } else if (is_lost && is_named) {
         error = describe(target, earlier, "this would discard the change with \"once\" of",
                          "make that change last, or leave the field out of it", problem);
-    } else if (is_lost && (saves_state || is_same(field.last, field.old))) {
+    } else if (is_lost && (saves_state || saves_new_copy || is_same(field.last, field.old))) {
         error = describe(target, earlier, "this set would discard the call's earlier change of",
                          "make that change in the copy, or after the set; to reset a state, call ctx.delete first",
                          problem);
@@ -267,7 +273,7 @@ int gs_discards_check(struct gs_action_run *run, struct gs_action_target *target
             return error;
         }
         target->watched[target->watched_count++] =
-            (struct gs_watched_op){i, end, is_named || op->kind == GS_OP_INCREMENT_ONCE};
+            (struct gs_watched_op){i, end, run->outcome->copies, is_named || op->kind == GS_OP_INCREMENT_ONCE};
     }
     return 0;
 }

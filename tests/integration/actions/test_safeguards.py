@@ -81,6 +81,11 @@ class OneNode(Case):
                 ("change(set('/bag/bow', 1)) a.bag.gem = 1 change(set('/bag', a.bag))", None),
                 ("a.gold = 50 change(set('', a)) b.n = 1 change(set('', b))", None),
                 ("a.bag.axe = nil change(set('', a)) b.n = 1 change(set('', b))", None),
+                ("for _, item in ipairs{'gem', 'cap'} do local bag = table.copy(hero.bag) "
+                 "bag[item] = 1 change(set('/bag', bag)) end", None),
+                ("a.bag.gem = 1 change(set('/bag', a.bag)) a.bag.gem = nil change(set('/bag', a.bag))", {}),
+                ("a.run.n = 1 change(set('/run', a.run)) b = table.copy(a.run) b.floor = 4 change(set('/run', b))",
+                 {"run": {"floor": 4, "n": 1}}),
                 ("change(add('/gold', -50)) a.gold = 50 change(set('', a))", {"gold": 50}),
                 ("a.gold = 50 change(set('', a)) a.gold, a.n = 60, 1 change(set('', a))", {"gold": 60, "n": 1}),
                 ("change(set('/run/floor', 4)) change(set('/run', {floor = 0}))", {"run": {"floor": 0}}),
