@@ -152,7 +152,7 @@ class TableFiles(unittest.TestCase):
                  "local t, i = ctx.data(T), 1 while t[i] do i = i + 1 end",
                  "local t = ctx.data(T) for i = 1, #t do assert(t[i]) end"]
         self.check_errors([(f"{name},n\n2,1\n1,2\n", body, body in lookups or (body in unclear and name == "ItemId"))
-                             for name in ("ItemId", "size") for body in lookups + unclear + lists])
+                           for name in ("ItemId", "size") for body in lookups + unclear + lists])
 
     def test_a_lookup_in_a_library_is_an_error(self) -> None:
         said = self.objections({"data/t.csv": "itemId,n\n2,1\n1,2\n", "data/u.csv": "itemId,n\n2,1\n1,2\n",

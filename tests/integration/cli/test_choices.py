@@ -9,7 +9,7 @@ from typing import Any
 from support.backends import write_folder
 from support.builders import assign, op
 from support.http_client import token
-from test_action_files import CHECK, PROGRAM, Case
+from test_action_files import PROGRAM, Case
 
 NO_DELETE = """function check(before, after, event)
   for _, op in ipairs(event.ops) do

@@ -16,6 +16,7 @@ ALLOWANCES: tuple[Allowance, ...] = (
     failing("A call fails with `rule_failed` where 0.8 only warned",
             "change_with_comment change_with_note list_or_options path_optional_name "
             "quest_in_set reset_after_change tag_as_key"),
+    failing("A path that was shortened with", "path_shortened_for_unset"),
     failing("are one key in every action",
             "groups_copied_after_default key_converted_after_lookup key_searched_after_sum key_to_string "
             "keys_converted_in_two_passes keys_to_strings_after_lookup plain_table_with_both_keys "
