@@ -130,8 +130,10 @@ struct gs_script_outcome {
     struct gs_slice warning; /* the likely mistakes, as lines of UTF-8 that begin with their location; or empty */
     /* The cost of the run. It is GS_SCRIPT_STEPS_MAX if the run exceeded the time limit. */
     uint32_t steps;
-    uint32_t copies; /* the calls of table.copy; a callback may read this during the run */
-    bool has_drawn;  /* the function has called ctx.random */
+    bool has_drawn; /* the function has called ctx.random */
+    /* Valid in the callbacks of ctx.change. For each operation, the identity of its value if that is a table.copy of a
+     * part of a state, and otherwise NULL. The array is NULL if no operation has such a value. */
+    const void **copies;
 };
 
 /* Compiles `source` and runs its top-level code once. `libraries` is a canonical map from names to sources, or empty; a

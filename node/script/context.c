@@ -307,6 +307,7 @@ static struct gs_slice read_ops(lua_State *lua, const struct gs_script_target *t
         gs_mistakes_check_paths(lua, index);
     }
     gs_mistakes_check_sets(lua, joined);
+    gs_script_find_copies(lua, index);
     return joined;
 }
 

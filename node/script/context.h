@@ -14,6 +14,7 @@ struct gs_script_context {
     const struct gs_doubt *last_doubt;       /* see fills.h */
     const struct gs_used_key *last_used_key; /* see mistakes.c */
     bool has_warned_of_keys;
+    bool has_copied_state;
     bool has_seen_integer_keys; /* The script has received an integer as the key of a map. */
     uint64_t draws;             /* The random words that the run has used. */
 };

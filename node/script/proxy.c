@@ -281,6 +281,14 @@ const struct gs_place *gs_script_proxy_place(lua_State *lua, int index) {
     return seen->place != 0 ? (const void *)(gs_room_of(lua)->block + seen->place) : NULL;
 }
 
+bool gs_script_proxy_is_state(lua_State *lua, int index) {
+    const struct seen *seen = lua_touserdata(lua, index);
+    while (seen->parent != 0) {
+        seen = (const void *)(gs_room_of(lua)->block + seen->parent);
+    }
+    return seen->source != NULL && seen->path.depth == 0;
+}
+
 void gs_script_proxy_place_state(lua_State *lua, const struct gs_place *place) {
     struct seen *seen = lua_type(lua, -1) == LUA_TUSERDATA ? lua_touserdata(lua, -1) : NULL;
     if (place != NULL && seen != NULL && !seen->is_list) {

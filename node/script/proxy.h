@@ -28,6 +28,8 @@ void gs_script_proxy_place_state(lua_State *lua, const struct gs_place *place);
 void gs_script_proxy_place_page(lua_State *lua, const struct gs_place *place);
 /* Returns the place of the proxy at `index`, or NULL. */
 const struct gs_place *gs_script_proxy_place(lua_State *lua, int index);
+/* True if an action's proxy at `index` is a state or a part of one. */
+bool gs_script_proxy_is_state(lua_State *lua, int index);
 
 /* Appends the whole canonical value of the proxy at `index` to `out`. */
 void gs_script_proxy_write(lua_State *lua, int index, struct gs_buffer *out);

@@ -528,13 +528,41 @@ static void copy(lua_State *lua, int index, uint32_t depth) {
     }
 }
 
+/* The registry has the answer for the results of table.copy. The maps within them have only their marks. */
+static bool is_copy_of_state(lua_State *lua, int table) {
+    const bool is_known = lua_rawgetp(lua, LUA_REGISTRYINDEX, lua_topointer(lua, table)) != LUA_TNIL;
+    const bool is_copy = lua_toboolean(lua, -1);
+    lua_pop(lua, 1);
+    return is_known ? is_copy : gs_keys_read_mark(lua, table) >= GS_MARK_NUMBERED;
+}
+
 static int table_copy(lua_State *lua) {
-    if (gs_room_of(lua)->context != NULL) {
-        gs_room_of(lua)->context->outcome->copies++;
-    }
+    struct gs_script_context *context = gs_room_of(lua)->context;
     lua_settop(lua, 1);
     copy(lua, 1, 0);
+    if (context != NULL && lua_istable(lua, 2)) {
+        /* An empty table stands for an absent field, as in table.copy(hero.bag or {}). */
+        const bool is_state = lua_istable(lua, 1) ? gs_tables_count(lua, 1) == 0 : gs_script_proxy_is_state(lua, 1);
+        context->has_copied_state |= is_state;
+        lua_pushboolean(lua, is_state || (lua_istable(lua, 1) && is_copy_of_state(lua, 1)));
+        lua_rawsetp(lua, LUA_REGISTRYINDEX, lua_topointer(lua, 2));
+    }
     return 1;
+}
+
+void gs_script_find_copies(lua_State *lua, int ops) {
+    const struct gs_script_context *context = gs_room_of(lua)->context;
+    const int top = lua_gettop(lua);
+    const uint32_t count = context->has_copied_state && lua_istable(lua, ops) ? gs_tables_count(lua, ops) : 0;
+    const void **copies =
+        count > 0 ? gs_room_need(lua, gs_arena_alloc(context->call->arena, count * sizeof *copies)) : nullptr;
+    for (uint32_t i = 0; i < count; i++, lua_settop(lua, top)) {
+        const bool is_op = lua_rawgeti(lua, ops, i + 1) == LUA_TTABLE;
+        lua_pushliteral(lua, "value");
+        const bool is_copy = is_op && lua_rawget(lua, top + 1) == LUA_TTABLE && is_copy_of_state(lua, top + 2);
+        copies[i] = is_copy ? lua_topointer(lua, top + 2) : nullptr;
+    }
+    context->outcome->copies = copies;
 }
 
 static int mark_table(lua_State *lua, const char *function, enum gs_mark mark) {

@@ -29,4 +29,7 @@ struct gs_script_encoded gs_script_encode_result(lua_State *lua, int index);
 struct gs_script_encoded gs_script_encode_state(lua_State *lua, int index, const char *label, struct gs_slice type);
 struct gs_script_encoded gs_script_encode_ops(lua_State *lua, int index, const char *label, struct gs_slice type);
 
+/* Sets the outcome's `copies` for the list of operations at the positive index `ops`. */
+void gs_script_find_copies(lua_State *lua, int ops);
+
 #endif

@@ -13,6 +13,7 @@ from predict import Prediction
 from regions import Answer, Regions
 from session import Session, Step, expect_status
 from support import backends
+from values import pointer
 from world import Event
 from writes import Write
 
@@ -79,6 +80,21 @@ def repeats_removal(ops: list[dict[str, Any]]) -> bool:
     return False
 
 
+def repeats_null(ops: list[dict[str, Any]], state: Any) -> bool:
+    """Whether a value of `state` is set to null again, although no operation in between has concerned it."""
+    cleared: set[str] = set()
+    for op in (op for op in ops if op["op"] not in ("require", "expire")):
+        path, clears = op["path"] + "/", op["op"] == "set" and op["value"] is None
+        value = state
+        for name in pointer(op["path"]):
+            value = value.get(name) if isinstance(value, dict) else None
+        if clears and path in cleared and value is not None:
+            return True
+        cleared = {old for old in cleared if not (op["op"] in ("set", "unset") and old.startswith(path))
+                   and not (op["op"] != "unset" and path.startswith(old))} | ({path} if clears else set())
+    return False
+
+
 class Call(Write):
     def __init__(self, session: Session, step: Step) -> None:
         super().__init__(session, step)
@@ -98,7 +114,8 @@ class Call(Write):
         prediction = super().predict(index)
         if any(self.world.schema(key).ttl for key in self.keys):
             prediction.refusals.add("volatile_type")
-        if not prediction.is_applied and any(map(repeats_removal, self.events[index].values())):
+        lists = self.events[index].values()
+        if not prediction.is_applied and (any(map(repeats_removal, lists)) or any(map(repeats_null, lists, self.seen))):
             prediction.refusals.add("rule_failed")
         editor = prediction.editors.get(self.first)
         if self.timer and not (editor and editor.schema.has_homes and editor.view.exists):

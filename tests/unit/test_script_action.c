@@ -356,6 +356,10 @@ static void ipairs_skips_no_member(void **state) {
     expect_error("for _ in ipairs({['2'] = 1}) do end", "use pairs");
     expect_error("local t = table.copy(args.list) t[1] = nil for _ in ipairs(t) do end", "use pairs");
     expect_error("for _ in ipairs(json.map({1, a = 2})) do end", "use pairs");
+    expect_error("for _ in ipairs({ore = 2, wood = 1}) do end", "use pairs");
+    expect("for _, t in ipairs({{n = 0}, {first = 1, last = 0}, {name = 'leaf'}, json.list({size = 9}), {[0] = 1}}) do "
+           "for _ in ipairs(t) do end end",
+           "null");
     expect("for _ in ipairs({1, 2, [0] = 0, n = 2}) do end for _ in ipairs({1, nil, 3}) do break end", "null");
     expect("local t = {1, 2, 3} for i in ipairs(t) do t[i] = nil end", "null");
 }

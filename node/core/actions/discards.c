@@ -16,7 +16,7 @@ enum { BYTES_PER_STEP = 64, COMPARISONS_PER_STEP = 16 };
 struct gs_watched_op {
     uint32_t index;    /* among the target's operations */
     uint32_t list_end; /* the end of the list that ctx.change received it in */
-    uint32_t copies;   /* that the function had made by then */
+    const void *copy;  /* identifies its value if that is a copy of a part of a state */
     bool is_named;
 };
 
@@ -190,30 +190,54 @@ static bool is_cap(const struct gs_op *earlier, const struct gs_op *later, const
            gain * (field->added - gain) >= 0;
 }
 
+/* True if a copy that is saved at the path of `op` lacks its effect. */
+static bool is_outdated(const struct gs_op *op, const struct field *field) {
+    if (op->kind != GS_OP_DELETE && op->kind != GS_OP_INSERT) {
+        return op->kind == GS_OP_ADD || op->kind == GS_OP_REMOVE ||
+               (op->kind == GS_OP_SET && gs_items_of(op->value).is_map && gs_items_of(field->last).is_map);
+    }
+    struct gs_items olds = gs_items_of(field->old), lasts = gs_items_of(field->last), added = gs_items_of(op->value);
+    if (op->kind == GS_OP_INSERT) {
+        return gs_items_next(&added) && !has_element(field->last, added.value);
+    }
+    bool has_all = olds.left > 0;
+    while (has_all && gs_items_next(&olds)) {
+        has_all = gs_items_next(&lasts) && is_same(olds.value, lasts.value);
+    }
+    return has_all;
+}
+
+static bool sets_null(const struct gs_op *op) {
+    return op->kind == GS_OP_SET && gs_value_kind(op->value) == GS_KIND_NIL;
+}
+
+/* `copy` is as in gs_watched_op, for `later`. */
 static int check_replacement(struct gs_action_run *run, const struct gs_action_target *target,
-                             const struct gs_watched_op *watched, const struct gs_op *later,
+                             const struct gs_watched_op *watched, const struct gs_op *later, const void *copy,
                              struct gs_problem *problem) {
     const struct gs_op *earlier = &target->change->ops[watched->index];
+    const bool has_same_path = later->path.depth == earlier->path.depth;
+    /* A copy that is saved again has had the earlier value, so each difference is an edit. */
+    const bool is_edit = copy != nullptr && copy == watched->copy && has_same_path;
     /* After a deletion, or without a read, a state that has a removed field again is a new one. */
-    const bool saves_state =
-        gs_op_sets_document(later) && (earlier->kind != GS_OP_UNSET || (earlier->path.depth > 0 && target->is_read));
-    const bool may_save_copy = later->kind == GS_OP_SET && later->path.depth < earlier->path.depth &&
-                               run->outcome->copies > 0 && target->is_read;
-    /* A helper that copies, edits and saves a map starts from the old state each time. */
-    const bool saves_new_copy = earlier->kind == GS_OP_SET && gs_items_of(earlier->value).is_map &&
-                                later->kind == GS_OP_SET && gs_items_of(later->value).is_map &&
-                                later->path.depth == earlier->path.depth && run->outcome->copies > watched->copies &&
-                                target->is_read;
+    const bool saves_state = !is_edit && gs_op_sets_document(later) &&
+                             (earlier->kind != GS_OP_UNSET || (earlier->path.depth > 0 && target->is_read));
+    const bool saves_copy = !is_edit && copy != nullptr && target->is_read;
+    const bool clears_again = has_same_path && sets_null(earlier) && sets_null(later) && target->is_read;
+    /* A named change may set a field, such as the state of a quest, that the call removes when it is done. */
+    const bool cleans_up = earlier->kind == GS_OP_SET && later->kind == GS_OP_UNSET && later->path.depth > 0;
     /* One list has the meaning that it has in a PATCH, unless it saves a copy. */
-    const bool is_named = watched->is_named && later >= target->change->ops + watched->list_end;
-    if (!saves_state && !may_save_copy && !saves_new_copy && !is_named) {
+    const bool is_named = watched->is_named && !cleans_up && later >= target->change->ops + watched->list_end;
+    if (!saves_state && !saves_copy && !clears_again && !is_named) {
         return 0;
     }
     struct gs_buffer stored = {};
     struct field field = {};
     int error = trace_field(run, target, earlier, later, &stored, &field);
     const bool is_lost = error == 0 && !is_kept(earlier, &field);
-    if (is_lost && is_named && is_cap(earlier, later, &field)) {
+    if (error == 0 && clears_again && field.old.length > 0 && gs_value_kind(field.old) != GS_KIND_NIL) {
+        error = describe(target, later, "the call repeats the set to null of", GS_DUPLICATES_ADVICE, problem);
+    } else if (is_lost && is_named && is_cap(earlier, later, &field)) {
         struct gs_problem warning;
         (void)describe(target, earlier, "a later set caps the change with \"once\" of", "reduce its amount instead",
                        &warning);
@@ -221,7 +245,8 @@ static int check_replacement(struct gs_action_run *run, const struct gs_action_t
     } else if (is_lost && is_named) {
         error = describe(target, earlier, "this would discard the change with \"once\" of",
                          "make that change last, or leave the field out of it", problem);
-    } else if (is_lost && (saves_state || saves_new_copy || is_same(field.last, field.old))) {
+    } else if (is_lost &&
+               (saves_state || (has_same_path ? is_outdated(earlier, &field) : is_same(field.last, field.old)))) {
         error = describe(target, earlier, "this set would discard the call's earlier change of",
                          "make that change in the copy, or after the set; to reset a state, call ctx.delete first",
                          problem);
@@ -232,7 +257,7 @@ static int check_replacement(struct gs_action_run *run, const struct gs_action_t
 
 /* Compares `later` with the watched operations, and drops those that it replaces. */
 static int check_op(struct gs_action_run *run, struct gs_action_target *target, const struct gs_op *later,
-                    struct gs_problem *problem) {
+                    const void *copy, struct gs_problem *problem) {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < target->watched_count; i++) {
         const struct gs_op *earlier = &target->change->ops[target->watched[i].index];
@@ -244,11 +269,12 @@ static int check_op(struct gs_action_run *run, struct gs_action_target *target, 
                             GS_DUPLICATES_ADVICE, problem);
         }
         const bool is_replaced = replaces(later, &earlier->path);
-        const int error = is_replaced ? check_replacement(run, target, &target->watched[i], later, problem) : 0;
+        const int error = is_replaced ? check_replacement(run, target, &target->watched[i], later, copy, problem) : 0;
         if (error != 0 || run->steps > GS_SCRIPT_STEPS_MAX) { /* The sandbox then ends the run. */
             return error;
         }
-        if (!is_replaced && (!follows || later->kind == GS_OP_UNSET)) {
+        const bool refills = follows || (sets_null(earlier) && is_within(&later->path, &earlier->path));
+        if (!is_replaced && (!refills || later->kind == GS_OP_UNSET)) {
             target->watched[kept++] = target->watched[i];
         }
     }
@@ -265,7 +291,9 @@ int gs_discards_check(struct gs_action_run *run, struct gs_action_target *target
         if (gs_op_has(op->kind, GS_OPS_WRITES_NO_VALUE) || gs_path_is_timer(&op->path)) {
             continue;
         }
-        int error = check_op(run, target, op, problem);
+        const void **copies = op->kind == GS_OP_SET ? run->outcome->copies : nullptr;
+        const void *copy = copies != nullptr ? copies[i - (end - count)] : nullptr;
+        int error = check_op(run, target, op, copy, problem);
         error = error != 0 ? error
                            : gs_arena_grow(run->arena, &target->watched, target->watched_count,
                                            &target->watched_capacity, 4, sizeof *target->watched);
@@ -273,7 +301,7 @@ int gs_discards_check(struct gs_action_run *run, struct gs_action_target *target
             return error;
         }
         target->watched[target->watched_count++] =
-            (struct gs_watched_op){i, end, run->outcome->copies, is_named || op->kind == GS_OP_INCREMENT_ONCE};
+            (struct gs_watched_op){i, end, copy, is_named || op->kind == GS_OP_INCREMENT_ONCE};
     }
     return 0;
 }

@@ -2,9 +2,10 @@
  * so it can save an outdated copy of a state, or remove and pay for one item twice.
  *
  * - A `set` of the whole state must contain the call's earlier changes of that aggregate.
- * - A `set` of a map, in a run that has called table.copy, must not restore a member that the call has changed.
- * - No `set`, `unset` or deletion may replace an operation that has a `once` name. A cap only gets a warning.
- * - A field or an element may be removed only once. */
+ * - A `set` to the table.copy of a part of a state must not restore a member or an element that the call has changed.
+ * - No `set`, `unset` or deletion may replace an operation that has a `once` name. A cap only gets a warning, and an
+ *   `unset` may follow a named `set`.
+ * - A field or an element may be removed only once, and a stored value may be set to null only once. */
 #ifndef GS_NODE_CORE_ACTIONS_DISCARDS_H
 #define GS_NODE_CORE_ACTIONS_DISCARDS_H
 

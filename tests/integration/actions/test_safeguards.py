@@ -70,8 +70,9 @@ class OneNode(Case):
         self.assertNotIn("warning", succeed(self.run_body(save + "ctx.change('saved', 's', {add('/gold', 5)})")).json)
 
     def test_a_saved_copy_must_have_the_earlier_changes(self):
-        put_schema(self.node, "copier", {"fields": {"/gold": {"type": "counter"}}})
-        before = {"gold": 100, "bag": {"axe": 1, "bow": 2}, "run": {"floor": 3}}
+        put_schema(self.node, "copier", {"fields": {"/gold": {"type": "counter"}, "/deck": {"type": "list"}}})
+        before = {"gold": 100, "bag": {"axe": 1, "bow": 2}, "run": {"floor": 3}, "deck": ["a", "b"]}
+        draw = "local deck = table.copy(hero.deck) change({op = 'delete', path = '/deck', index = 0}) "
         head = """local hero = ctx.read('copier', 'c') local a, b = table.copy(hero), table.copy(hero)
             local function change(op) ctx.change('copier', 'c', {op}) end """
         for code, after in (
@@ -86,6 +87,16 @@ class OneNode(Case):
                 ("a.bag.gem = 1 change(set('/bag', a.bag)) a.bag.gem = nil change(set('/bag', a.bag))", {}),
                 ("a.run.n = 1 change(set('/run', a.run)) b = table.copy(a.run) b.floor = 4 change(set('/run', b))",
                  {"run": {"floor": 4, "n": 1}}),
+                ("a.bag.axe, b.bag.gem = 0, 1 change(set('/bag', a.bag)) change(set('/bag', b.bag))", None),
+                ("change(add('/box/gem', 1)) b = table.copy(hero.box or {}) b.n = 1 change(set('/box', b))", None),
+                (draw + "deck[3] = 'z' change(set('/deck', deck))", None),
+                (draw + "table.remove(deck, 1) deck[2] = 'z' change(set('/deck', deck))", {"deck": ["b", "z"]}),
+                (draw + "change(set('/deck', table.copy({'a', 'b'})))", {}),
+                ("change({op = 'insert', path = '/deck', index = 0, values = {'z'}}) "
+                 "change(set('/deck', table.copy(hero.deck)))", None),
+                ("change(add('/run/kills', 1)) change(set('/run', {floor = 3}))", {}),
+                ("change(add('/run/kills', 1)) change(set('/run', table.copy({floor = 3})))", {}),
+                ("a.gold = 50 change(set('', a)) a.gold, a.n = 100, 1 change(set('', a))", {"n": 1}),
                 ("change(add('/gold', -50)) a.gold = 50 change(set('', a))", {"gold": 50}),
                 ("a.gold = 50 change(set('', a)) a.gold, a.n = 60, 1 change(set('', a))", {"gold": 60, "n": 1}),
                 ("change(set('/run/floor', 4)) change(set('/run', {floor = 0}))", {"run": {"floor": 0}}),
@@ -142,6 +153,20 @@ class OneNode(Case):
         for code in ("", "t = {a = t.a}", "t = table.copy(t) t.a = nil", "t = {}"):
             self.assert_problem(self.run_body(body % code), "rule_failed", "would discard")
         self.assertNotIn("warning", succeed(self.run_body(body % "t = {b = 1}")).json)
+
+    def test_an_unset_may_follow_a_named_set(self) -> None:
+        put_schema(self.node, "quester", {"writes": "home"})
+        wait_for("homes", lambda: self.node.call("GET", "/state/quester/x/home").json.get("agreed"))
+        succeed(self.run_body("""ctx.change('quester', 'q', {add('/gold', 5), set('/quest/state', 1)}, {once = 'q'})
+            ctx.change('quester', 'q', {{op = 'unset', path = '/quest'}})"""))
+        self.assertEqual(self.node.state("quester/q"), {"gold": 5})
+
+    def test_a_stored_value_is_set_to_null_only_once(self) -> None:
+        self.node.write("seller/n", assign("/slot", "axe"))
+        body = "ctx.read('seller', 'n') for i = 1, 2 do ctx.change('seller', 'n', {set('%s', json.null)}) end"
+        self.assert_problem(self.run_body(body % "/slot"), "rule_failed", "line 1: the call repeats")
+        for _ in ("absent", "null"):
+            succeed(self.run_body(body % "/other"))
 
     def test_nothing_is_removed_twice(self) -> None:
         a, b = (op("unset", "/stash/" + name) for name in "ab")
