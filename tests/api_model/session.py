@@ -18,7 +18,8 @@ STATUS = {"invalid_argument": 400, "number_out_of_range": 400, "not_found": 404,
           "insufficient_rights": 409, "rights_left": 409, "already_rolled_back": 409, "idempotency_key_reused": 409,
           "rename_conflict": 409, "precondition_failed": 412, "type_mismatch": 422, "guard_failed": 422,
           "rule_violated": 422, "volatile_type": 422, "not_indexed": 422, "home_unreachable": 503,
-          "draining": 503, "erased": 410, "forbidden": 403, "wrong_season": 409, "cross_shard": 422}
+          "draining": 503, "erased": 410, "forbidden": 403, "wrong_season": 409, "cross_shard": 422,
+          "rule_failed": 422}
 
 
 def seconds(timestamp: str) -> float:
