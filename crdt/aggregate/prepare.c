@@ -43,7 +43,11 @@ int gs_preparing_find(struct gs_preparing *preparing, const struct gs_path *path
         if ((!below || !gs_field_is_alive(below)) && gs_dot_map_shown(map, path->names[i])) {
             struct gs_path prefix = {.depth = i + 1, .names = path->names};
             *ret_place = (struct gs_place){0};
-            return gs_preparing_fail(preparing, GS_ETYPE, "/path", &prefix, "is not a map");
+            return gs_preparing_fail(preparing, GS_ETYPE, "/path", &prefix,
+                                     preparing->stamp && gs_schema_declares_map(preparing->stamp->schema, &prefix)
+                                         ? "is not a map, although the schema declares one: unset the field first, "
+                                           "in the same event, or set it to an object"
+                                         : "is not a map");
         }
         map = below ? below->store.map : NULL;
     }
@@ -671,15 +675,15 @@ static bool overlap(const struct gs_path *a, const struct gs_path *b) {
     return gs_path_compare(&(struct gs_path){depth, a->names}, &(struct gs_path){depth, b->names}) == 0;
 }
 
-/* False if no change of the ops depends on an earlier one, so that all can be resolved against the state itself. */
-/* Returns the depth of a `null` that is stored along the op's path in the place of a declared map, or 0. */
+/* Returns the depth of a `null` or `[]` that is stored along the op's path in the place of a declared map, or 0. */
 static uint32_t find_null_map(const struct gs_dot_map *map, const struct gs_stamp *stamp, const struct gs_op *op) {
     const uint32_t depth = op->kind == GS_OP_UNSET && op->path.depth > 0 ? op->path.depth - 1 : op->path.depth;
     for (uint32_t i = 0; stamp->schema && op->kind != GS_OP_REQUIRE && !gs_op_is_marker(op) && map && i < depth; i++) {
         const struct gs_field *shown = gs_dot_map_shown(map, op->path.names[i]);
         if (shown && shown->type == GS_TYPE_REGISTER) {
             const struct gs_entry *entry = gs_store_fun_latest(&shown->store.fun);
-            const bool is_null = entry && gs_value_kind(gs_entry_value(entry)) == GS_KIND_NIL;
+            const bool is_null = entry && (gs_value_kind(gs_entry_value(entry)) == GS_KIND_NIL ||
+                                           gs_slice_is(gs_entry_value(entry), "\x90")); /* MessagePack's [] */
             return is_null && gs_schema_declares_map(stamp->schema, &(struct gs_path){i + 1, op->path.names}) ? i + 1
                                                                                                               : 0;
         }
@@ -688,7 +692,7 @@ static uint32_t find_null_map(const struct gs_dot_map *map, const struct gs_stam
     return 0;
 }
 
-/* Such a `null` is older than the schema, and gives way to the first write. */
+/* Such a value is older than the schema, and gives way to the first write. */
 static int remove_null_map(struct gs_preparing *preparing, const struct gs_op *op) {
     const struct gs_op unset = {.kind = GS_OP_UNSET,
                                 .path = {find_null_map(preparing->view, preparing->stamp, op), op->path.names},
@@ -696,6 +700,7 @@ static int remove_null_map(struct gs_preparing *preparing, const struct gs_op *o
     return unset.path.depth > 0 ? gs_preparing_resolve(preparing, &unset) : 0;
 }
 
+/* False if no change of the ops depends on an earlier one, so that all can be resolved against the state itself. */
 static bool needs_scratch(const struct gs_dot_map *root, const struct gs_stamp *stamp, const struct gs_op *ops,
                           uint32_t count) {
     enum { COMPARED_OPS_MAX = 16 };

@@ -78,12 +78,13 @@ class Editor(Writer):
         return {**op, "once": f"{DERIVED}{self.increments[path]}/{self.name}"}
 
     def settle_null_maps(self, op: dict[str, Any]) -> dict[str, Any]:
-        """`null` in the place of a declared map stands for no field, in the state and in the operation."""
+        """`null` in the place of a declared map stands for no field, and so does a stored `[]`."""
         path = self.schema.stored(pointer(op["path"]))
         if op["op"] == "set" and op["value"] is None and self.schema.is_map(path):
             op = {"op": "unset", "path": op["path"]}
         for above in (path[:depth] for depth in range(1, len(path) + (op["op"] != "unset"))):
-            if self.schema.is_map(above) and self.view.shown(above) == REGISTER and self.view.value(above) is None:
+            if (self.schema.is_map(above) and self.view.shown(above) == REGISTER
+                    and self.view.value(above) in (None, [])):
                 self.apply({"op": "unset", "path": to_pointer(above)})
         return {**op, "value": self.schema.without_null_maps(path, op["value"])} if op["op"] == "set" and path else op
 

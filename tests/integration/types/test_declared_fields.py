@@ -68,6 +68,19 @@ class DeclaredFields(unittest.TestCase):
             self.assertEqual([self.node.state(f"{kind}/{id}")["bag"] for id in "abc"],
                              [{"potion": 1}, {"potion": 1, "sword": 2}, None])
 
+    def test_an_empty_array_gives_way_and_another_value_names_its_remedy(self):
+        for kind, fields in BAGS.items():
+            kind = "older-" + kind
+            for id, bag in ("a", []), ("b", 5), ("c", [1]):
+                patch(self.node, f"{kind}/{id}", assign("/bag", bag))
+            put_schema(self.node, kind, {"fields": fields})
+            for id in "bc":
+                self.assertIn("unset the field first", self.node.patch(f"{kind}/{id}", POTION).json["detail"])
+            patch(self.node, kind + "/a", POTION)
+            patch(self.node, kind + "/b", op("unset", "/bag"), POTION)
+            patch(self.node, kind + "/c", assign("/bag", {}), POTION)
+            self.assertEqual([self.node.state(f"{kind}/{id}") for id in "abc"], [{"bag": {"potion": 1}}] * 3)
+
     def test_each_entry_has_its_required_fields(self):
         patch(self.node, "guild/old", assign("/members/ada/note", 1))
         answer = put_schema(self.node, "guild", {"fields": {"/members/*/rank": {"type": "register", "required": True}}})
