@@ -84,11 +84,11 @@ static bool is_grouped(struct gs_slice text, char mark) {
                              memchr(group + 1, other, (size_t)(text.bytes + text.length - group - 1)) != NULL);
 }
 
-/* Only groups of three digits with commas between them. */
+/* Only groups of three digits with commas or spaces between them. */
 static bool is_triples(struct gs_slice text) {
     bool is_so = text.length % 4 == 3;
     for (size_t i = 0; is_so && i < text.length; i++) {
-        is_so = i % 4 == 3 ? text.bytes[i] == ',' : text.bytes[i] >= '0' && text.bytes[i] <= '9';
+        is_so = i % 4 == 3 ? gs_sheet_is_among(text.bytes[i], ", ") : text.bytes[i] >= '0' && text.bytes[i] <= '9';
     }
     return is_so;
 }
@@ -107,8 +107,8 @@ static void see_spelling(struct gs_sheet_column *column, const struct gs_sheet_c
         gs_sheet_example_note(&column->respelled, cell, line);
     }
     if (!is_triples(text)) {
-        column->has_thousands |= memchr(text.bytes, ',', text.length) != NULL;
-    } else if (text.length > 7) {
+        column->has_thousands |= memchr(text.bytes, ',', text.length) != NULL || (digits == 3 && before == ' ');
+    } else if (text.length > 7 || before == ' ') {
         gs_sheet_example_note(&column->triples, cell, line);
     }
 }

@@ -433,12 +433,14 @@ static int read_types(const struct gs_sheet_head *head, struct gs_sheet *sheet, 
             continue;
         }
         const bool are_types = is_row_of_types(head, each, key);
-        const bool may_be_types = !are_types && is_below && seen == 0 && each->numbers == 0 &&
-                                  gs_sheet_is_name(cell_at(each, key)->text, "string") && !is_named_item(each, key);
+        const bool may_be_types =
+            is_below && seen == 0 && each->numbers == 0 &&
+            (is_named_item(each, key) ? are_types && !has_evident_type(head, each)
+                                      : !are_types && gs_sheet_is_name(cell_at(each, key)->text, "string"));
         if (may_be_types || (are_types && between != NULL && !has_evident_type(head, each))) {
             return gs_problem_set(problem, GS_EINVAL, "",
                                   "line %llu may be a row of types, or data; begin the lines from %llu to it with "
-                                  "\"# \", or move it to the end",
+                                  "\"# \", or put an apostrophe before its id",
                                   (unsigned long long)each->row.line,
                                   (unsigned long long)(may_be_types ? each : between)->row.line);
         }
@@ -455,15 +457,21 @@ static int read_types(const struct gs_sheet_head *head, struct gs_sheet *sheet, 
     return 0;
 }
 
-/* True for a description such as "sword,Sword,free,free", whose id has the style of the next row's. */
+/* True for a description that mistakes would explain too: "sword,Sword,free,free", whose id has the style of the next
+ * row's, or "Iron Sword,Sword,free". The names of columns in its cells weigh against that. */
 static bool may_be_data(const struct gs_sheet_head *head, const struct gs_sheet *sheet,
                         const struct gs_sheet_head_row *each) {
     const struct gs_sheet_head_row *data = sheet->lacks_ids ? nullptr : find_numbers(head, each);
-    if (data == nullptr || count_echoes(sheet, each) > 1 || !gs_sheet_id_is_valid(cell_at(each, sheet->id)->text)) {
+    if (data == nullptr) {
         return false;
     }
+    const uint32_t echoes = count_echoes(sheet, each);
     const int own = (uint8_t)*text_at(each, sheet->id), next = (uint8_t)*text_at(data, sheet->id);
-    return (islower(own) && islower(next)) || (isupper(own) && isupper(next));
+    if (!gs_sheet_id_is_valid(cell_at(each, sheet->id)->text)) {
+        return isalpha(own) && isalpha(next) && echoes == 0 && data->numbers == 1 && each->filled > 1;
+    }
+    return ((islower(own) && islower(next)) || (isupper(own) && isupper(next))) &&
+           (echoes < 2 || (data->numbers == 1 && echoes * 2 <= each->filled));
 }
 
 static int refuse_first_row(const struct gs_sheet_head_row *each, struct gs_problem *problem) {

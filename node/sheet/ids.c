@@ -132,9 +132,6 @@ bool gs_sheet_id_is_total(struct gs_slice id) {
 static const char *why_changed(const struct gs_sheet_ids *ids, struct gs_slice id) {
     struct gs_spelled_number number;
     size_t digits = count_digits(id);
-    if (gs_sheet_id_is_total(id)) {
-        return "looks like a row of totals (--trust-ids accepts it)";
-    }
     if (digits == 0) {
         return NULL;
     }

@@ -84,3 +84,35 @@ bool gs_sheet_is_heading(const struct gs_sheet *sheet, const struct gs_sheet_row
     return first == sheet->id && (row->count > 1 || begins(text, "[")) && !gs_sheet_id_is_valid(text) &&
            !isdigit(text.bytes[0]) && !gs_spelled_is_failure(text);
 }
+
+void gs_sheet_strays_see(struct gs_sheet_strays *strays, const struct gs_sheet *sheet, const struct gs_sheet_row *row) {
+    const uint32_t column = sheet->lacks_ids ? sheet->first : sheet->id;
+    if (sheet->is_json || column >= row->count || gs_sheet_count_filled(row) == (row->cells[column].text.length > 0)) {
+        return;
+    }
+    const struct gs_slice key = row->cells[column].text;
+    bool is_hollow = true, has_number = false;
+    for (uint32_t i = 0; i < row->count; i++) {
+        const struct gs_slice text = row->cells[i].text;
+        bool is_on = true;
+        if (i != column && text.length > 0) { /* a spreadsheet writes FALSE, and an export false */
+            is_hollow = is_hollow && !islower(text.bytes[0]) && gs_spelled_switch_read(text, &is_on) && !is_on;
+            has_number |= gs_sheet_is_among(text.bytes[0], "-$0123456789");
+        }
+    }
+    const int gaps = (int)sheet->named - (int)gs_sheet_count_filled(row);
+    const bool is_capital = key.length > 0 && isupper(key.bytes[0]);
+    if (key.length == 0 ? sheet->lacks_ids && is_hollow
+                        : gs_sheet_id_is_total(key) && (has_number || !sheet->lacks_ids)) {
+        strays->line = strays->line > 0 ? strays->line : row->line;
+    } else if (is_capital && (is_hollow ? gaps > 0 : has_number && gs_sheet_is_name(key, "average"))) {
+        strays->capital = strays->capital > 0 ? strays->capital : row->line;
+        strays->sparse = strays->sparse == 0 && gaps > (is_hollow ? 1 : 0) ? row->line : strays->sparse;
+    } else {
+        strays->has_rows = true;
+        strays->has_capitals |= is_capital;
+        strays->has_gaps |= gaps > 0;
+    }
+    const uint64_t odd = !strays->has_capitals ? strays->capital : !strays->has_gaps ? strays->sparse : 0;
+    strays->found = strays->line == 0 && strays->has_rows ? odd : strays->line;
+}

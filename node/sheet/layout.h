@@ -22,4 +22,15 @@ bool gs_sheet_is_comment(const struct gs_sheet *sheet, const struct gs_sheet_row
 /* The same for a heading, which has one cell, such as "Rare weapons" in the place of an id, or "== Weapons ==". */
 bool gs_sheet_is_heading(const struct gs_sheet *sheet, const struct gs_sheet_row *row);
 
+/* Finds a row that may be layout or data: a total, an average, or a heading or empty row with unticked checkboxes.
+ * Zero-initialize the struct. */
+struct gs_sheet_strays {
+    uint64_t found;           /* the line of such a row, or 0 */
+    uint64_t line;            /* of the first row that is suspect by itself */
+    uint64_t capital, sparse; /* of the first that is so if no other key has a capital, or no other row a gap */
+    bool has_rows, has_capitals, has_gaps; /* of the other rows */
+};
+
+void gs_sheet_strays_see(struct gs_sheet_strays *strays, const struct gs_sheet *sheet, const struct gs_sheet_row *row);
+
 #endif

@@ -402,7 +402,6 @@ static void test_ids(void **state) {
     check_id(&ids, "12E5", NULL);
     check_id(&ids, "1001.0", "fraction");
     check_id(&ids, "02.03.2026", "date");
-    check_id(&ids, "Summe", "totals");
     check_id(&ids, "", "no id");
     check_id(&ids, "a b", "characters from A-Z");
     ids.is_trusted = true;

@@ -66,6 +66,7 @@ struct gs_schema_messages {
 struct gs_schema_folder {
     /* The caller may set these before reading. They are borrowed during that call. */
     const char *encoding;                  /* of the tables that are not UTF-8 */
+    bool lacks_options;                    /* the command has no --encoding */
     const struct gs_schema_folder *listed; /* the names of its tables count as lines of data/.tables */
 
     struct gs_arena arena;

@@ -56,7 +56,7 @@ struct table_reader {
     bool has_full_rows, has_capital_keys; /* of the rows that have more than a key */
     uint32_t heading_count;
     struct gs_buffer json, row, rows, lines, header;
-    struct gs_sheet_example stray; /* the first cell of a total that became a numbered row */
+    struct gs_sheet_strays strays;
     struct gs_sheet_locale locale;
     uint64_t line; /* of the problem, or 0 */
     struct gs_problem problem;
@@ -83,15 +83,18 @@ static struct gs_slice declare(struct table_reader *reader, uint32_t number, boo
 }
 
 static int declare_ids(struct table_reader *reader) {
-    (void)declare(reader, reader->sheet.id, &(bool){false});
+    bool has_suffix = false;
+    (void)declare(reader, reader->sheet.id, &has_suffix);
     const enum gs_sheet_kind kind = reader->fields.fields[reader->sheet.id].column.kind;
     reader->ids.is_trusted = reader->has_text_key;
     reader->has_text_ids = kind == GS_SHEET_TEXT;
     reader->needs_integer_ids = kind == GS_SHEET_INTEGER || kind == GS_SHEET_NUMBER;
-    return kind == GS_SHEET_ANY || reader->has_text_ids || reader->needs_integer_ids
-               ? 0
-               : gs_problem_set(&reader->problem, GS_EINVAL, "", "the ids must be text or integers, and not %s",
-                                gs_sheet_kind_name(kind));
+    if (kind == GS_SHEET_ANY || reader->has_text_ids || reader->needs_integer_ids) {
+        return 0;
+    }
+    reader->line = has_suffix ? reader->sheet.header_line : reader->sheet.types_line;
+    return gs_problem_set(&reader->problem, GS_EINVAL, "", "the ids must be text or integers, and not %s",
+                          gs_sheet_kind_name(kind));
 }
 
 static int add_column(struct table_reader *reader, uint32_t number) {
@@ -163,6 +166,7 @@ static bool may_be_heading(const struct table_reader *reader, const struct gs_sh
 static int see_row(struct table_reader *reader, const struct gs_sheet_row *row) {
     const struct gs_sheet_cell *key = &row->cells[reader->key];
     gs_import_fields_see(&reader->fields, &reader->sheet, row);
+    gs_sheet_strays_see(&reader->strays, &reader->sheet, row);
     reader->has_full_rows = true;
     reader->has_capital_keys |= key->text.length > 0 && isupper(key->text.bytes[0]);
     reader->has_text_ids = reader->has_text_ids || (!reader->needs_integer_ids && !is_integer(key));
@@ -283,24 +287,11 @@ static void enter(struct gs_path *open, const struct gs_path *path, struct gs_bu
     *open = parent;
 }
 
-static bool has_number(const struct gs_sheet_row *row) {
-    bool has = false;
-    for (uint32_t i = 0; !has && i < row->count; i++) {
-        has = row->cells[i].kind == GS_SHEET_TYPED && gs_sheet_is_among(row->cells[i].text.bytes[0], "-$0123456789");
-    }
-    return has;
-}
-
 static int write_json(struct table_reader *reader, const struct gs_sheet_row *row) {
     struct gs_buffer *out = &reader->json;
     struct gs_path open = {0};
     out->length = 0;
     if (reader->sheet.lacks_ids) {
-        const struct gs_sheet_cell *cell = &row->cells[reader->key];
-        if (cell->kind == GS_SHEET_TYPED && !reader->has_text_key && gs_sheet_id_is_total(cell->text) &&
-            has_number(row)) {
-            gs_sheet_example_note(&reader->stray, cell, row->line);
-        }
         gs_buffer_printf(out, "{\"id\":%u", (unsigned)reader->row_count + 1);
     } else {
         const struct gs_slice id = gs_sheet_id(&row->cells[reader->sheet.id]);
@@ -506,6 +497,9 @@ static void describe(struct table_reader *reader, int error, struct gs_arena *ar
     if (reader->problem.code == 0) {
         (void)gs_problem_set(&reader->problem, error, "", "%s", gs_error_message(error));
     }
+    if (error == GS_EUTF8 && reader->folder->lacks_options) {
+        detail[strcspn(detail, ",")] = '\0'; /* keeps the first remedy */
+    }
     char *option = strstr(detail, " --") != NULL ? strstr(detail, " --") : strstr(detail, "(--");
     option = error == GS_EUTF8 ? NULL : option;
     while (option != NULL && option > detail && *option != ';' && *option != '(') {
@@ -557,9 +551,11 @@ static void check_layout(const struct table_reader *reader) {
         REPORT(reader, reader->sheet.lost_line, "%s",
                "this line may be a divider or a row; delete it, or put an apostrophe before one of its cells");
     }
-    if (reader->stray.line > 0) {
-        REPORT(reader, reader->stray.line,
-               "\"%s\" may be a total or a row; delete it, or end the column's name with :text", reader->stray.text);
+    if (!reader->has_text_key && reader->strays.found > 0) {
+        REPORT(reader, reader->strays.found,
+               "this line may be a row of totals, a heading or an empty row; delete it, or end the name of column "
+               "\"%s\" with :text",
+               reader->sheet.names[reader->key]);
     }
     for (uint32_t i = 0; i < reader->fields.count; i++) {
         const struct gs_import_field *field = &reader->fields.fields[i];

@@ -226,7 +226,7 @@ static bool is_same(struct gs_folder_stamp a, struct gs_folder_stamp b) {
 static enum gs_schema_load load(struct gs_schema_watch *watch, struct gs_folder_stamp stamp,
                                 struct gs_schema_folder *loaded) {
     struct gs_schema_client client = {.url = watch->url, .directory = watch->config->schemas};
-    struct gs_schema_folder folder = {0};
+    struct gs_schema_folder folder = {.lacks_options = true};
     struct gs_problem problem = {0};
     enum gs_schema_load result = GS_SCHEMAS_FAILED;
     client.http = connect_to_node(watch);

@@ -2,6 +2,7 @@
 
 #include "node/cli/import_export/import_fields.h"
 #include "node/sheet/ids.h"
+#include "node/sheet/layout.h"
 #include "node/sheet/spelled.h"
 #include "node/sheet/split.h"
 #include "node/sheet/type_names.h"
@@ -404,7 +405,8 @@ int gs_export_write_row(struct gs_export_columns *columns, const struct gs_expor
     int error = visit_members(&walk, state, 0);
     gs_buffer_close(&walk.pointer);
     const bool is_type = gs_sheet_type_read(id, &(struct gs_sheet_type){});
-    gs_buffer_text(out, is_changed(id) || names_id(id, style) || gs_sheet_id_is_total(id) || is_type ? "'" : "");
+    const bool is_summary = gs_sheet_id_is_total(id) || gs_sheet_is_name(id, "average");
+    gs_buffer_text(out, is_changed(id) || names_id(id, style) || is_summary || is_type ? "'" : "");
     gs_buffer_append(out, id.bytes, id.length);
     for (uint32_t i = 0; i < columns->count; i++) {
         gs_buffer_byte(out, (uint8_t)style->separator);

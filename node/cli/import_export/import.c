@@ -14,6 +14,7 @@
 #include "node/cli/sender.h"
 #include "node/cli/shards.h"
 #include "node/sheet/ids.h"
+#include "node/sheet/layout.h"
 #include "node/sheet/spelled.h"
 
 #include <errno.h>
@@ -167,6 +168,7 @@ static int check_nulls(const struct import *import, struct gs_problem *problem) 
 static int survey(struct import *import) {
     struct gs_progress progress;
     struct gs_sheet_row row;
+    struct gs_sheet_strays strays = {};
     struct gs_problem problem = {0};
     const struct gs_schema *schema = import->known.has_schema ? &import->known.schema : NULL;
     int error = gs_import_fields_follow(&import->fields, &import->sheet, schema, &import->wishes, &problem);
@@ -183,6 +185,7 @@ static int survey(struct import *import) {
         }
         if (error == 0 && row.problem.code == 0) {
             gs_import_fields_see(&import->fields, &import->sheet, &row);
+            gs_sheet_strays_see(&strays, &import->sheet, &row);
         }
         if (import->size > SURVEY_SHOWN_BYTES && import->totals.rows % 1024 == 0) {
             gs_progress_update(&progress, gs_sheet_position(&import->sheet));
@@ -199,6 +202,11 @@ static int survey(struct import *import) {
                                "line %llu has a backslash that may be a database escape, because the file contains "
                                "\\N; specify --dialect database or --dialect quoted",
                                (unsigned long long)splitter->escape_line);
+    }
+    if (error == 0 && !import->ids.is_trusted && strays.found > 0) {
+        error = gs_problem_set(&problem, GS_EINVAL, "",
+                               "line %llu may be a row of totals or a heading; delete it, or specify --trust-ids",
+                               (unsigned long long)strays.found);
     }
     gs_sheet_ids_decide(&import->ids);
     error = error != 0 ? error : check_nulls(import, &problem);

@@ -165,7 +165,7 @@ class Tables(unittest.TestCase):
                 ("items.csv", "id,a,a.b\nx,1,2\n", 'items.csv: the columns "a" and "a.b" overlap'),
                 ("items.csv", "# To do, later\n", 'items.csv: no header row with the id column "id"'),
                 ("items.csv", "1,100\n2,300\n", "items.csv:1: .*the header may be missing"),
-                ("items.csv", "id:json,price\n1,1\n", "items.csv: the ids must be text or integers"),
+                ("items.csv", "id:json,price\n1,1\n", "items.csv:1: the ids must be text or integers"),
                 ("items.csv", "id:integer\n1\nwinter\n", 'items.csv:3: the id "winter" is not an integer'),
                 ("items.csv", "id,on:boolean\na,TRUE\nb,FLASE\n", "items.csv:3: .*neither true nor false"),
                 ("items.csv", "id,on:boolean\na,'FALSE\n", "items.csv:2: .*apostrophe"),

@@ -220,7 +220,8 @@ class TableFiles(unittest.TestCase):
                  "color,id\n#ff0000,red\n#00ff00,green\n", "id,note\nplain,\nrare,shiny\n", "id,a,b\n0,,\n1,x,y\n",
                  "id,a,b\nx,,\ny,,\n", "Tier 1,Tier 2\naxe,bow\n", "key,langs\na,en|id|de\nb,fr|ja|ko\n",
                  "id,a,b\nno_sound,,\nui_click,x,y\n", "tag,n\n#general,5\n#trade,7\n",
-                 "id,name,kind\nfloat,Float,lure\nrod,Rod,tool\n", "id,en,de\ndate,Date,Datum\nok,OK,OK\n"]
+                 "id,name,kind\nfloat,Float,lure\nrod,Rod,tool\n", "id,en,de\ndate,Date,Datum\nok,OK,OK\n",
+                 "id,n\nEasy,1\nAverage,2\n", "id,a,n\neasy,x,1\naverage,,2\n"]
         self.check_rows({text: [{"id": at, **{name: int(cell) if cell.isdigit() else cell
                                               for name, cell in row.items() if cell}}
                                 for at, row in enumerate(csv.DictReader(io.StringIO(text)), 1)] for text in texts})
@@ -228,6 +229,15 @@ class TableFiles(unittest.TestCase):
     def test_two_readings_store_nothing(self) -> None:
         both = {"id,name,price\nKey,Shown name,Gold\na,Axe,20\nb,Bow,90\n": "line 2 may describe the columns",
                 "id,buy,sell\nstring,int,int\naxe,free,free\nbow,5,2\n": "line 3 may describe the columns",
+                "id,name,price\nIron Sword,Sword,free\nbow,Bow,5\n": "line 2 may describe the columns",
+                "id,name,type,price\nrename,Name Tag,Type A,free\nbow,Bow,b,5\n": "line 2 may describe the columns",
+                "id,en,fr\ndate,Date,Date\nok,OK,OK\n": "line 2 may be a row of types.*apostrophe",
+                "id,items\na,7\nb,101 102\n": r"101 102 \(line 3\) may be one number or a list",
+                "id,price\naxe,5\nSubtotal,5\n": "(:|line )3.* a row of totals",
+                "id,price\naxe,5\nAverage,5\n": "(:|line )3.* a row of totals",
+                "id,name,price\nAxe,Axe,5\nAverage,,5\n": "(:|line )3.* a row of totals",
+                "id,name,sale\nBows,,FALSE\nbow,Bow,TRUE\n": "(:|line )2.* a heading",
+                "id,name,sale,price\nAxe,Axe,TRUE,5\nBows,,FALSE,\n": "(:|line )3.* a heading",
                 "id,skin\nrope,rope\nstring,string\n": "line 3 may be a row of types",
                 "id,name\nIdentifier,Shown name\nrope,Rope\n": "line 2 may describe the columns",
                 "id,a,b\nstring,Rarity,Sprite\nx,rare,y\n": "line 2 may be a row of types",
@@ -237,7 +247,8 @@ class TableFiles(unittest.TestCase):
                   "id,price\na,20\nWeapons,\nb,5\n": ':3: "Weapons" may be a heading',
                   "name,price\nWeapons,\nAxe,5\n": ':2: "Weapons" may be a heading',
                   "id,value\nenergy,10\npvp,FALSE\nmotd,Hello\nurl,none\n": ':2: .*"FALSE" is true in Lua',
-                  "id,price\naxe,5\nSubtotal,5\n": ":3: .* a row of totals",
+                  "item,weight,rare\naxe,5,TRUE\n,,FALSE\n": ":3: .* an empty row",
+                  "id,n\ndate,int\n2026-01-31,5\n": ":2: the ids must be text or integers",
                   'id,items\na,"101,102"\n': "write a list as",
                   "item,price\naxe,ID\nbow,5\n": "line 1 or 2 may be the header",
                   "code,land\nDE,Germany\n\nID,Indonesia\nJP,Japan\n": "line 1 or 4 may be the header",
@@ -255,6 +266,13 @@ class TableFiles(unittest.TestCase):
             {"id": 1, "code": "DE", "land": "Germany"}, {"id": 2, "code": "ID", "land": "Indonesia"}]})
         self.check_rows({"id:text,a,b\nnone,,\nx,1,2\n": [{"id": "none"}, {"id": "x", "a": 1, "b": 2}],
                          "code:text,land\nID,Indonesia\n": [{"id": 1, "code": "ID", "land": "Indonesia"}]})
+
+    def test_rows_that_resemble_layout(self) -> None:
+        self.check_rows({
+            "id,sale,n\nAxe,TRUE,1\nBow,FALSE,\n": [{"id": "Axe", "sale": True, "n": 1}, {"id": "Bow", "sale": False}],
+            "id:text,n\naxe,1\nTotal,1\n": [{"id": "axe", "n": 1}, {"id": "Total", "n": 1}],
+            "id,en,fr\n'date,Date,Date\n": [{"id": "date", "en": "Date", "fr": "Date"}],
+            "id,n\na,1 200\nb,101 102\n": [{"id": "a", "n": 1200}, {"id": "b", "n": 101102}]})
 
     def test_each_recommended_type_works(self) -> None:
         columns: dict[str, dict[str, Any]] = {

@@ -52,6 +52,12 @@ class DataFolder(Case):
         self.write({"data/.tables": "players.csv\r\n"})
         wait_for("the reload", lambda: self.tables() == ["players"])
 
+    def test_the_development_node_advises_no_option_that_it_lacks(self) -> None:
+        self.write(PLAIN)
+        self.start("--schemas", "game")
+        self.write({"data/.tables": "names", "data/names.csv": "id,name\nada,Hélène\n".encode("cp1252")})
+        self.logged('line 2 is not UTF-8; save the file as CSV UTF-8[^,]')
+
     def test_the_starter_does_not_store_a_file_of_players(self) -> None:
         self.start()
         subprocess.run([PROGRAM, "init", "starter"], cwd=self.home, check=True, capture_output=True)

@@ -231,6 +231,8 @@ QUESTIONS = {
                    {"a": {"banned": "yes"}, "b": {"banned": "no"}}),
     "descriptions": ("id,name\nKey,Shown name\n1,Ada\n2,Bob\n", ["line 2 may describe"], ["--trust-ids"],
                      {"Key": {"name": "Shown name"}, "1": {"name": "Ada"}, "2": {"name": "Bob"}}),
+    "a total": ("id,gold\nok,1\nTotal,2\n", ["line 3 may be a row of totals", "--trust-ids"], ["--trust-ids"],
+                {"ok": {"gold": 1}, "Total": {"gold": 2}}),
     "columns twice": ("id,gold,gold\nada,1,2\n", ["columns 2 (\"gold\") and 3 (\"gold\")"], None, None),
     "no such column": ("Player,gold\nada,1\n", ["\"id\"", "Player, gold", "--id"], ["--id", "Player"],
                        {"ada": {"gold": 1}}),
@@ -251,7 +253,6 @@ ROWS_REFUSED = {
     "id,gold\nok,1\n\"1,23457E+15\",2\n": (3, "digits are lost"),
     "id,gold\nok,1\n123456789012345000,2\n": (3, "lost digits"),
     "id,gold\nok,1\n0012,1\n0345,1\n17,2\n": (5, "zeros"),
-    "id,gold\nok,1\nTotal,2\n": (3, "totals"),
     "id,gold\nok,1\nbob,3\nmar,1\n02.03.2026,2\n": (5, "date"),
     "id,gold\nok,1\nada,1.5\n": (3, "gold: \"1.5\" is not a whole number"),
     "id,gold\nok,1\nada,12 %\n": (3, "percentage"),
@@ -463,6 +464,24 @@ class Import(unittest.TestCase):
                 self.assertRegex(err, re.escape(cell) + r" \(line 3\) becomes .*--text 'v'")
         unchanged = "id,a,b,c,d,e,f\nx,007,1.5,76561198000000001,2026-01-31,TRUE,1.2.3\n"
         self.assertEqual(self.load(unchanged, self.new_type())[1], "")
+
+    def test_a_declared_map_takes_only_a_map(self):
+        lines = "".join(f'{{"id":"{id}","n":1,"bag":{bag}}}\n' for id, bag in zip("abcd", ("null", "5", "[]", '{"x":2}')))
+        for fields in {"/bag": {"type": "map"}}, {"/bag/*": {"type": "counter"}}:
+            for text, first in (lines, 2), ('id,n,bag\na,1,(null)\nb,1,5\nc,1,[]\nd,1,"{""x"":2}"\n', 3):
+                type = self.new_type({"fields": fields})
+                self.load("id,bag.x\na,1\n", type)
+                said = "".join(self.load(text, type, status=1))
+                self.assertEqual(re.findall(r"line (\d): .*bag.* map", said), [str(first), str(first + 1)], said)
+                kept = {"bag": {"x": 1}} if text is lines and "/bag" in fields else {}  # as for a counter
+                self.assertEqual(self.states(type), {"a": {"n": 1, **kept}, "d": {"n": 1, "bag": {"x": 2}}})
+
+    def test_an_export_is_never_taken_for_layout(self):
+        type, copy = self.new_type(), self.new_type()
+        states = {"ada": {"n": 1, "on": True, "x": 1}, "Bob": {"on": False}, "Average": {"n": 1}}
+        self.load("\n".join(json.dumps({"id": id, **state}) for id, state in states.items()), type)
+        self.load(self.run_program("export-state", "--type", type, "--format", "csv")[0], copy)
+        self.assertEqual(self.states(copy), states)
 
     def test_nested_keys_that_almost_match(self):
         type = self.new_type({"fields": {"/stats/wins": {"type": "counter"}, "/pets/*/maxHp": {"type": "counter"}}})
