@@ -232,23 +232,12 @@ static lua_Integer count_proxy(lua_State *lua, int index, lua_CFunction count) {
     return is_counted ? lua_tointeger(lua, -1) : LUA_MAXINTEGER;
 }
 
-/* True for a table such as {ore = 2, wood = 1}. An empty list may have other named members, such as `n = 0`. */
-static bool has_only_amounts(lua_State *lua, int index) {
-    bool has = false;
-    for (lua_pushnil(lua); lua_next(lua, index) != 0; lua_pop(lua, 1)) {
-        has = lua_type(lua, -2) == LUA_TSTRING && lua_type(lua, -1) == LUA_TNUMBER && lua_tonumber(lua, -1) != 0;
-        if (!has) {
-            lua_pop(lua, 2);
-            break;
-        }
-    }
-    return has;
-}
-
-/* An own table may have names beside its list, as in Lua. */
+/* An own table may have names beside its list, as in Lua, even beside an empty one, such as `n = 0`. One that has only
+ * named amounts, such as {ore = 2, wood = 1}, is a map. */
 static bool has_skipped_member(lua_State *lua, int index, lua_Integer visited) {
     const enum gs_mark mark = gs_keys_read_mark(lua, index);
     const bool is_map = mark > GS_MARK_LIST;
+    bool has_only_amounts = mark == GS_MARK_NONE && visited == 0;
     lua_Integer members = 0;
     for (lua_pushnil(lua); lua_next(lua, index) != 0; lua_pop(lua, 1)) {
         int64_t position = lua_isinteger(lua, -2) ? lua_tointeger(lua, -2) : 0;
@@ -258,9 +247,11 @@ static bool has_skipped_member(lua_State *lua, int index, lua_Integer visited) {
         if (position > visited || (is_map && position < 1)) {
             return true;
         }
+        has_only_amounts = has_only_amounts && lua_type(lua, -2) == LUA_TSTRING && lua_type(lua, -1) == LUA_TNUMBER &&
+                           lua_tonumber(lua, -1) != 0;
         gs_room_spend(lua, ++members > visited && members % MEMBERS_PER_STEP == 0);
     }
-    return visited == 0 && members > 0 && mark == GS_MARK_NONE && has_only_amounts(lua, index);
+    return has_only_amounts && members > 0;
 }
 
 void gs_mistakes_check_ipairs(lua_State *lua, int index, lua_Integer visited, lua_CFunction count) {
