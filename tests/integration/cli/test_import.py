@@ -466,7 +466,8 @@ class Import(unittest.TestCase):
         self.assertEqual(self.load(unchanged, self.new_type())[1], "")
 
     def test_a_declared_map_takes_only_a_map(self):
-        lines = "".join(f'{{"id":"{id}","n":1,"bag":{bag}}}\n' for id, bag in zip("abcd", ("null", "5", "[]", '{"x":2}')))
+        lines = "".join(f'{{"id":"{id}","n":1,"bag":{bag}}}\n'
+                        for id, bag in zip("abcd", ("null", "5", "[]", '{"x":2}')))
         for fields in {"/bag": {"type": "map"}}, {"/bag/*": {"type": "counter"}}:
             for text, first in (lines, 2), ('id,n,bag\na,1,(null)\nb,1,5\nc,1,[]\nd,1,"{""x"":2}"\n', 3):
                 type = self.new_type({"fields": fields})
