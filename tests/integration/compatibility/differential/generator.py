@@ -186,8 +186,8 @@ class Generator:
             self.step()
             if episode.has_diverged:
                 return
-            # The previous release cannot write below a `null` that a new schema declares as a map.
-            has_null = any(state.get(name, {}) is None for state in episode.states.values() if state
+            # The previous release cannot write below a `null` or `[]` that a new schema declares as a map.
+            has_null = any(state.get(name, {}) in (None, []) for state in episode.states.values() if state
                            for name in ("bag", "slots"))
             if number == STEPS // 2 and self.rng.random() < 0.3 and not has_null:
                 episode.define(self.schema(access))
