@@ -97,7 +97,7 @@ static int read_mark(struct gs_history_reader *reader, const struct gs_erased_st
     int error = reader->methods->removed_version(reader, marker.type, marker.id, &removed, ret_is_unsealed);
     error = error != 0 ? error : reader->methods->version(reader, marker.type, marker.id, &version);
     *ret_is_finished = removed > 0 && removed >= version;
-    return error == 0 && *ret_is_unsealed ? may_have_unindexed(reader, ret_is_unsealed) : error;
+    return error;
 }
 
 /* The mark is read first, so that a finished removal never has a count from before it. */
@@ -107,9 +107,11 @@ int gs_erasure_progress_read(struct gs_history_pool *pool, const struct gs_erase
     struct gs_history_reader *reader = NULL;
     struct gs_erasure_progress progress = {};
     bool is_unsealed = false;
+    bool may_be_unindexed = false;
     int error = gs_history_borrow(pool, &reader);
     if (error == 0) {
         error = read_mark(reader, state, &progress.is_finished, &is_unsealed);
+        error = error == 0 && is_unsealed ? may_have_unindexed(reader, &may_be_unindexed) : error;
         gs_history_return(pool, reader);
     }
     while (error == 0 && (error = gs_history_borrow_early(pool, &reader)) == 0) {
@@ -119,7 +121,8 @@ int gs_erasure_progress_read(struct gs_history_pool *pool, const struct gs_erase
     if (error != GS_ENOTFOUND) {
         return error;
     }
-    if (is_unsealed && progress.unsealed_events == 0) {
+    progress.needs_repeat = progress.is_finished && !is_unsealed && progress.unsealed_events > 0;
+    if (is_unsealed && may_be_unindexed && progress.unsealed_events == 0) {
         progress.unsealed_events = 1;
         progress.events++;
     }

@@ -9,6 +9,7 @@ struct gs_erasure_progress {
     bool is_finished;         /* The store has removed everything that it can remove. */
     uint64_t events;          /* The events whose operations on the aggregate are still in the log. */
     uint64_t unsealed_events; /* Those of them that only retention removes. */
+    bool needs_repeat;        /* A release before 0.9 did the removal, and left the derived rows of those events. */
 };
 
 /* Reads each indexed record that has an event of the aggregate, whose `version` is ignored. Unsealed events that the

@@ -33,6 +33,7 @@ struct gs_pass_subject {
     uint64_t mark;    /* identifies the erasure in the note, which contains no ids */
     uint64_t removed; /* earlier passes have worked up to this position; COMPLETE if one has ended */
     uint64_t next;    /* the result of the last lookup, or 0 */
+    bool is_old;      /* a release before 0.9 has completed it, and has left the name and address */
 };
 
 int gs_subject_pass_add(struct gs_subject_pass *pass, struct gs_slice id) {
@@ -99,7 +100,7 @@ static int has_record(struct gs_store *store, uint64_t position, struct gs_slice
 
 /* --- The note: a record's position and hash, and then each erasure's mark and the position that it has reached --- */
 
-/* The marks of releases before 0.9, which left names and addresses, and those of another engine match no erasure. */
+/* The marks of releases before 0.9 have no offset. Those of another engine match no erasure. */
 static uint64_t mark_offset(const struct gs_store *store) {
     return (uint8_t)store->methods->name[0];
 }
@@ -113,7 +114,7 @@ static int write_note(const struct gs_subject_pass *pass, struct gs_store *store
     gs_write_bin(&note, hash.bytes, sizeof hash.bytes);
     /* The work for an erasure that does not fit is repeated. */
     for (uint32_t i = 0; i < pass->count && note.length <= GS_NOTES_BYTES_MAX - NOTE_ENTRY_BYTES_MAX; i++) {
-        gs_write_uint(&note, pass->subjects[i].mark + mark_offset(store));
+        gs_write_uint(&note, pass->subjects[i].mark + (pass->subjects[i].is_old ? 0 : mark_offset(store)));
         gs_write_uint(&note, pass->subjects[i].removed > reached ? pass->subjects[i].removed : reached);
     }
     error = error != 0 ? error : note.failed;
@@ -139,11 +140,16 @@ static int apply_note(struct gs_subject_pass *pass, struct gs_store *store, stru
     const int error = reader.error == 0 && last <= INT64_MAX ? has_record(store, last, hash, &is_valid) : 0;
     qsort(pass->subjects, pass->count, sizeof *pass->subjects, compare_marks);
     while (is_valid && reader.error == 0 && reader.at != reader.end) {
-        const struct gs_pass_subject wanted = {.mark = gs_read_uint(&reader) - mark_offset(store)};
-        struct gs_pass_subject *subject = bsearch(&wanted, pass->subjects, pass->count, sizeof wanted, compare_marks);
+        const uint64_t mark = gs_read_uint(&reader);
         const uint64_t removed = gs_read_uint(&reader);
-        if (subject != NULL && reader.error == 0) {
-            subject->removed = removed;
+        for (int is_old = 0; reader.error == 0 && is_old <= (removed == COMPLETE); is_old++) {
+            const struct gs_pass_subject wanted = {.mark = is_old ? mark : mark - mark_offset(store)};
+            struct gs_pass_subject *subject =
+                bsearch(&wanted, pass->subjects, pass->count, sizeof wanted, compare_marks);
+            if (subject != NULL) {
+                subject->removed = removed;
+                subject->is_old = is_old;
+            }
         }
     }
     return error;
@@ -211,9 +217,11 @@ static void settle(struct gs_subject_pass *pass, uint32_t count) {
             pass->subjects[i] = pass->subjects[pass->pending];
             pass->subjects[pass->pending++] = subject;
         } else {
-            gs_erased_report_removal(
-                pass->erased, subject.id,
-                (struct gs_subject_removal){.completed = subject.cutoff, .position = pass->end, .end = pass->end});
+            gs_erased_report_removal(pass->erased, subject.id,
+                                     (struct gs_subject_removal){.completed = subject.cutoff,
+                                                                 .old = subject.is_old ? subject.cutoff : 0,
+                                                                 .position = pass->end,
+                                                                 .end = pass->end});
         }
     }
 }

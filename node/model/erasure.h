@@ -11,9 +11,9 @@
 #define GS_ERASURE_TYPE "gs.erasure"
 #define GS_ERASE_EVENT_TYPE "gs.erase"
 #define GS_ERASURE_MEMBER "erasure" /* the register of a gs.erasure aggregate that holds the operator's decision */
-/* The register of a gs.erasure aggregate in which a node repeats an erasure whose original event was lost. It is
- * separate from GS_ERASURE_MEMBER so that it never replaces the operator's reason if the original event arrives after
- * all. */
+/* The register of a gs.erasure aggregate in which a node repeats an erasure whose original event was lost, or whose
+ * removal an earlier release has done. It is separate from GS_ERASURE_MEMBER so that it never replaces the operator's
+ * reason if the original event arrives after all. */
 #define GS_ERASURE_REPEATED_MEMBER "repeated"
 
 enum { GS_ERASURE_REASON_MAX = 1024 /* bytes */, GS_ERASURE_ID_SIZE = GS_BAN_ID_SIZE };

@@ -193,6 +193,7 @@ void gs_erased_report_removal(struct gs_erased *erased, struct gs_actor_id id, s
         const struct gs_subject_removal old = subject->removal;
         subject->removal = (struct gs_subject_removal){.audited = greater(old.audited, step.audited),
                                                        .completed = greater(old.completed, step.completed),
+                                                       .old = greater(old.old, step.old),
                                                        .position = greater(old.position, step.position),
                                                        .end = greater(old.end, step.end),
                                                        .events = old.events + step.events,
@@ -212,7 +213,7 @@ enum gs_subject_erasure gs_erased_subject_status(struct gs_erased *erased, struc
     if (ret_removal != NULL) {
         *ret_removal = subject.removal;
     }
-    return subject.cutoff == 0                          ? GS_SUBJECT_NOT_ERASED
+    return subject.cutoff == subject.removal.old        ? GS_SUBJECT_NOT_ERASED
            : subject.removal.completed < subject.cutoff ? GS_SUBJECT_ERASURE_RUNNING
                                                         : GS_SUBJECT_ERASURE_COMPLETED;
 }

@@ -14,8 +14,9 @@ struct gs_subject_cutoff {
 
 /* A later erasure of the subject begins with zeros. */
 struct gs_subject_removal {
-    gs_hlc audited, completed;        /* the cutoff up to which the audit log is done, and everything is */
-    uint64_t position, end;           /* of the log */
+    gs_hlc audited, completed; /* the cutoff up to which the audit log is done, and everything is */
+    gs_hlc old;                /* the cutoff if an earlier release completed the erasure, which then counts as none */
+    uint64_t position, end;    /* of the log */
     uint64_t events, erased, records; /* the events that were found, those that had data, and the latter's records */
 };
 

@@ -9,6 +9,7 @@
 #include "node/store/note_place.h"
 #include "node/store/notes.h"
 #include "node/store/shared.h"
+#include "node/store/subject_removal.h"
 #include "tests/support/batches.h"
 #include "tests/unit/random.h"
 
@@ -445,7 +446,7 @@ static void test_a_pass_covers_a_log_that_was_set_aside(void **state) {
     engine->close(copy.store);
 }
 
-/* That release has left the names in the audit log and in SQL, so its erasures are carried out again. */
+/* That release has left the names in the audit log and in SQL, so its erasures count as none until repeated. */
 static void test_the_note_of_release_0_8(void **state) {
     struct fixture *fixture = *state;
     struct gs_buffer old = {0}, note = {0};
@@ -461,8 +462,8 @@ static void test_the_note_of_release_0_8(void **state) {
     gs_write_uint(&note, mark ^ fixture->author.clock ^ (uint64_t)'p' << 56);
     gs_write_uint(&note, UINT64_MAX);
     assert_int_equal(gs_notes_put(fixture->directory, GS_NOTE_SUBJECTS, slice_of(&note)), 0);
-    assert_true(run_pass(fixture) >= RECORDS);
     assert_int_equal(run_pass(fixture), 1);
+    assert_int_equal(gs_erased_subject_status(fixture->erased, fixture->ids[0], NULL), GS_SUBJECT_NOT_ERASED);
     gs_buffer_close(&old);
     gs_buffer_close(&note);
 }

@@ -512,10 +512,12 @@ static int prepare_erasure(const struct gs_write_change *change, const struct gs
     return 0;
 }
 
-/* An erasure is recorded once: a second one writes no event. */
+/* An erasure is recorded once: a second one writes no event, unless it is meant to repeat the removal. */
 static bool repeats_erasure(const struct gs_core *core, const struct gs_write *write) {
     return write->change_count > 0 && write->changes[0].kind == GS_WRITE_ERASE &&
            gs_slice_is(write->event_type, GS_ERASE_EVENT_TYPE) &&
+           !(write->change_count > 1 &&
+             gs_slice_is(write->changes[1].ops[0].path.names[0], GS_ERASURE_REPEATED_MEMBER)) &&
            gs_erasure_is_recorded(core, write->changes[0].aggregate_type, write->changes[0].aggregate_id);
 }
 

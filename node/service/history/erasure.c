@@ -117,22 +117,37 @@ static int after_erasing(struct gs_request *request, struct gs_response *respons
     return error != 0 ? error : await_record(request, answer_decision);
 }
 
-int gs_handle_erase_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_erasure_record record = {.by = request->principal->subject, .at_ms = gs_wall_ms()};
-    (void)response;
-    int error = gs_request_aggregate(request, &record.type, &record.id, fault);
-    error = error != 0 ? error : gs_erasure_read_reason(request, &record.reason, fault);
-    if (error != 0) {
-        return error;
-    }
+static int write_erasure(struct gs_request *request, struct gs_response *, struct gs_fault *) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
-    struct gs_write *write = command != NULL ? gs_arena_alloc(&command->arena, sizeof *write) : NULL;
-    if (write == NULL || gs_erasure_write(&record, &command->arena, write) != 0) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
+    struct gs_write *write = gs_arena_alloc(&command->arena, sizeof *write);
+    (void)gs_erasure_write(request->state, &command->arena, write);
     command->request.write.writes = write;
     command->request.write.count = 1;
     return gs_await_write(request, command, after_erasing);
+}
+
+/* A disk step. A new event makes every region repeat the removal. */
+static int check_removal(struct gs_request *request, struct gs_response *, struct gs_fault *) {
+    struct gs_erasure_record *record = request->state;
+    struct gs_erasure_progress progress = {};
+    /* A repeated request succeeds without the history. The progress then still asks for another one. */
+    (void)gs_request_erasure_progress(request, record->type, record->id, &progress, &(struct gs_fault){});
+    record->is_repeated = progress.needs_repeat;
+    return gs_step_then(request, write_erasure);
+}
+
+int gs_handle_erase_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_erasure_record *record = gs_step_state(request, sizeof *record, NULL);
+    *record = (struct gs_erasure_record){.by = request->principal->subject, .at_ms = gs_wall_ms()};
+    int error = gs_request_aggregate(request, &record->type, &record->id, fault);
+    error = error != 0 ? error : gs_erasure_read_reason(request, &record->reason, fault);
+    if (error != 0) {
+        return error;
+    }
+    return gs_erased_has(gs_gateway_erased(request->service->gateway), record->type, record->id) &&
+                   gs_gateway_history(request->service->gateway) != NULL
+               ? gs_await_disk(request, check_removal)
+               : write_erasure(request, response, fault);
 }
 
 /* --- GET /state/{type}/{id}/erase --- */
@@ -179,7 +194,9 @@ static int answer_progress(struct gs_request *request, struct gs_response *respo
     gs_json_uint(&response->body, "eventsLeftOnDisk", progress.events);
     gs_json_uint(&response->body, "unsealedEvents", progress.unsealed_events);
     if (progress.unsealed_events > 0) {
-        gs_json_text(&response->body, "detail", GS_UNSEALED_DETAIL);
+        gs_json_format(&response->body, "detail", "%s%s", GS_UNSEALED_DETAIL,
+                       progress.needs_repeat ? "; repeat this erasure of an earlier release to blank their SQL rows"
+                                             : "");
     }
     gs_json_end_object(&response->body);
     return error;

@@ -124,8 +124,9 @@ int gs_handle_get_subject_erasure(struct gs_request *request, struct gs_response
     }
     const enum gs_subject_erasure status = gs_subject_erasure_status(request, subject);
     if (status == GS_SUBJECT_NOT_ERASED) {
-        return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL,
-                              "this region has received no erasure of that subject");
+        return gs_problem_set(
+            &fault->problem, GS_ENOTFOUND, NULL,
+            "this region has no erasure of that subject, or only one of a release before 0.9, which you must repeat");
     }
     response->status = 200;
     gs_json_object(&response->body, NULL);

@@ -1,4 +1,4 @@
-/* Implements node/store/event_actors.h with the table and functions of sql/postgresql/0027_erased_subjects.sql. */
+/* Implements node/store/event_actors.h with the table and functions of sql/postgresql/0026_erased_subjects.sql. */
 #include "node/store/event_actors.h"
 
 #include "node/store/postgres/impl.h"

@@ -205,7 +205,7 @@ static int know_aggregates(struct gs_pg_slice *slice, const struct rows *rows) {
 
 /* The signed log keeps the unsealed values of erased aggregates, which a rebuild must not copy into rows again. */
 static int know_erasures(struct gs_pg_slice *slice, const struct rows *rows) {
-    struct gs_buffer ids = {};
+    struct gs_buffer names[3] = {}; /* types, ids, and the ids of gs.erasure records, which mark foreign aggregates */
     struct gs_pg_parameters parameters = {};
     uint32_t count = 0;
     int error = 0;
@@ -217,18 +217,24 @@ static int know_erasures(struct gs_pg_slice *slice, const struct rows *rows) {
                 const struct gs_event_change *change = &decoded.events[j].changes[k];
                 if (gs_change_is_unsealed(change) && !gs_erasure_is_forbidden(change->aggregate_type)) {
                     char id[GS_ERASURE_ID_SIZE];
-                    gs_pg_put_text(&ids, gs_erasure_id(change->aggregate_type, change->aggregate_id, id));
+                    gs_pg_put_text(&names[0], change->aggregate_type);
+                    gs_pg_put_text(&names[1], change->aggregate_id);
+                    gs_pg_put_text(&names[2], gs_erasure_id(change->aggregate_type, change->aggregate_id, id));
                     count++;
                 }
             }
         }
         gs_arena_close(&decoded.arena);
     }
-    error = error != 0 ? error : gs_pg_add_array(&parameters, &ids, count, GS_PG_OID_TEXT);
+    for (size_t i = 0; i < 3; i++) {
+        error = error != 0 ? error : gs_pg_add_array(&parameters, &names[i], count, GS_PG_OID_TEXT);
+    }
     if (error == 0 && count > 0) {
         error = gs_pg_link_run(&slice->projector->link, "known_erasures", &parameters, &slice->erasures);
     }
-    gs_buffer_close(&ids);
+    for (size_t i = 0; i < 3; i++) {
+        gs_buffer_close(&names[i]);
+    }
     return error;
 }
 

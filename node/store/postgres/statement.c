@@ -234,7 +234,10 @@ const struct gs_pg_statement gs_pg_plain_statements[] = {
      "ORDER BY position LIMIT $2::bigint) AS next) AS fitting WHERE before = 0 OR before < $3::bigint ORDER BY "
      "position",
      GS_PG_PROJECTOR | GS_PG_WRITER},
-    {"known_erasures", "SELECT DISTINCT id FROM aggregate_states WHERE type = 'gs.erasure' AND id = ANY ($1::text[])",
+    {"known_erasures",
+     "SELECT DISTINCT record FROM unnest($1::text[], $2::text[], $3::text[]) AS n(type, id, record), LATERAL (SELECT "
+     "FROM aggregate_states s WHERE s.type = n.type AND s.id = n.id AND NOT removed UNION ALL SELECT FROM "
+     "aggregate_states s WHERE s.type = 'gs.erasure' AND s.id = record AND NOT removed LIMIT 1) AS marked",
      GS_PG_PROJECTOR},
     {"know",
      "SELECT a.type, a.id, a.number, a.version, a.vector FROM (SELECT DISTINCT type, id FROM "

@@ -30,6 +30,9 @@ def main(program, *arguments):
         PREVIOUS.extract(Path(folder))
         take_upgrade_steps(Path(folder, "tests/support"))
         suite = Path(folder, "tests/conformance/clients/test_clients.py")
+        actions = suite.with_name("action_cases.py")  # Its players' action declares no arguments.
+        actions.write_text(re.sub(r'("players": True, "source": """function run\(ctx, args\))', r"\1 -- strict: accept",
+                                  actions.read_text()))
         return subprocess.call([sys.executable, suite, os.path.abspath(program), *arguments],
                                env={**os.environ, "PYTHONPATH": f"{folder}/tests"})
 

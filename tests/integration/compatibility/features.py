@@ -354,10 +354,6 @@ class PlayerIds(Feature):
     def check(self, test: unittest.TestCase) -> None:
         for node in self.cluster:
             test.assertEqual(node.call("GET", "/events/ballot/raid").json["events"][5]["actor"], "(erased)")
-            if "get" in node.call("GET", "/openapi.json").json["paths"]["/subjects/{subject}/erase"]:  # from 0.9 on
-                progress = f"/subjects/player:{player_id('idp|gone')}/erase"
-                wait_for_progress("the removal", lambda: node.call("GET", progress).json["status"] == "completed")
-                test.assertEqual([name for name in node.files_with(b"idp|gone") if "audit.db" in name], [])
             test.assertEqual([self.vote(node, "idp|" + voter, "idp|" + key).status for voter, key in (
                 ("kim", "kim"), ("kim", "bot"), ("bot", "bot"), ("guest", "guest"))], [200, 403, 403, 403])
 

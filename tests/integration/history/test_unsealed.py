@@ -11,6 +11,7 @@ from pathlib import Path
 
 from support.builders import assign, change
 from support.cluster import REGIONS, Cluster, assert_equal_digests, wait_for
+from support.http_client import token
 from support.marks import mark, marks_in_files, marks_in_tables, named
 from support.players import put_schema, succeed
 from support.postgres import Postgres
@@ -19,6 +20,7 @@ from support.releases import BY_VERSION
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
 PATIENCE = 120
+SUBJECT = "game-7"
 
 
 class Case(unittest.TestCase):
@@ -129,10 +131,18 @@ class Release08(Case):
             succeed(eu.call("POST", "/state/hero/early/erase", {"reason": "ticket 1"}))
             self.assertEqual([self.end(node, "early") for node in cluster], [("completed", 1)] * 2)
             self.assertIn("early", self.derived(server, "eu"))
+            succeed(eu.call("PUT", "/state/guild/g", {"size": 1}, bearer=token(SUBJECT)))
+            succeed(eu.call("POST", f"/subjects/{SUBJECT}/erase", {"hideActor": True}))
+            wait_for("the subject's removal", lambda: list(Path(eu.directory).rglob("subjects-*.note")), PATIENCE)
 
             cluster.program = os.path.abspath(PROGRAM)
             eu.stop()
             eu.start()
+            self.assertEqual(self.end(eu, "early"), ("retained", 1))
+            self.assertIn("repeat this erasure", eu.call("GET", "/state/hero/early/erase").json["detail"])
+            wait_for("the subject's status", lambda: eu.call("GET", f"/subjects/{SUBJECT}/erase").status == 404)
+            self.assertEqual(self.derived(server, "eu"), {"early", "old", "stays"})
+            self.assertEqual(self.actors(server), [[SUBJECT]])
             self.write(eu, "new")
             self.write(us, "peer")
             cluster.wait_converged(PATIENCE)
@@ -140,15 +150,23 @@ class Release08(Case):
             self.assertEqual([self.erase(cluster, eu, hero).returncode for hero in ("new", "old", "peer")], [0, 3, 3])
             self.assertEqual([self.end(node, "new") for node in cluster], [("completed", 0)] * 2)
             self.assertEqual([self.end(eu, hero) for hero in ("early", "old", "peer")], [("retained", 1)] * 3)
-            self.assertEqual(self.derived(server, "eu"), {"stays"})
+            self.assertEqual(self.derived(server, "eu"), {"early", "stays"})
             self.assertNotIn("new", {**marks_in_tables(server, "eu"), **marks_in_tables(server, "us")})
             cluster.wait_converged(PATIENCE)
             assert_equal_digests(eu, us)
 
             us.stop()
             us.start()
+            cluster.wait_converged(PATIENCE)
+            for hero in ("early", "old", "peer"):
+                self.assertEqual(self.erase(cluster, us, hero).returncode, 3)
+            succeed(us.call("POST", f"/subjects/{SUBJECT}/erase", {}))
+            wait_for("the repetitions", lambda: self.derived(server, "eu") == self.derived(server, "us") == {"stays"}
+                     and self.actors(server) == [["(erased)"]], PATIENCE)
             self.assertEqual([self.end(us, hero) for hero in ("early", "old", "peer")], [("retained", 1)] * 3)
-            self.assertEqual(self.derived(server, "us"), {"stays"})
+
+    def actors(self, server):
+        return server.query("SELECT actor FROM global_state.event_store WHERE aggregate_type = 'guild'", "eu")
 
 
 if __name__ == "__main__":
