@@ -155,11 +155,28 @@ static int apply_note(struct gs_subject_pass *pass, struct gs_store *store, stru
     return error;
 }
 
+/* The note of release 0.5 is the sum of the cutoffs that its last pass has completed. */
+static int convert_note(struct gs_subject_pass *pass, struct gs_store *store, struct gs_slice note) {
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < pass->count; i++) {
+        sum += pass->subjects[i].cutoff;
+    }
+    if (memcmp(note.bytes, &sum, sizeof sum) != 0) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < pass->count; i++) {
+        pass->subjects[i].removed = COMPLETE;
+        pass->subjects[i].is_old = true;
+    }
+    return write_note(pass, store, COMPLETE);
+}
+
 static int read_note(struct gs_subject_pass *pass, struct gs_store *store) {
     struct gs_buffer note = {0};
     int error = 0;
     if (gs_notes_read(pass->notes_directory, GS_NOTE_SUBJECTS, &note) == 0) { /* without it, the work is repeated */
-        error = apply_note(pass, store, gs_slice_make(note.bytes, note.length));
+        const struct gs_slice bytes = gs_slice_make(note.bytes, note.length);
+        error = note.length == sizeof(uint64_t) ? convert_note(pass, store, bytes) : apply_note(pass, store, bytes);
     }
     gs_buffer_close(&note);
     return error;

@@ -136,6 +136,9 @@ class UpgradedDatabase(Case):
         last = int(self.sql("SELECT position FROM projection")[0][0])
         released = self.sql("SELECT * FROM event_store ORDER BY position, event, change")
         self.cluster.start()
+        # That release only hid an erased subject, so its removal from disk is still due.
+        released = [["(erased)" if cell == "player:idp|gone" else cell for cell in row] for row in released]
+        wait_for("the removal", lambda: not self.sql("SELECT 1 FROM event_store WHERE actor = 'player:idp|gone'"), 90)
         self.assertEqual(self.events(last), released)
         self.assertEqual(self.buy("first"), "array")
         self.assertEqual(self.sql("SELECT ops->2->>'by' FROM public.mine WHERE aggregate_id = 'first'"), [["10"]])
