@@ -117,7 +117,9 @@ class Game:
             step.read[TWIN] = None
         edits = [edit for edit in step.edits if edit not in later]
         if base or not step.base.read[REAL] or law_edits.edited({}, edits):  # a removal alone creates nothing
-            self.put(history, step, TWIN, base, edits)
+            answer = self.put(history, step, TWIN, base, edits)
+            if answer.status >= 300 and base and step.base is step:  # It names a counter that awaits its removal.
+                later = step.edits
         if later:
             self.write(step.region, [event_for(history, step, TWIN, later)])
 

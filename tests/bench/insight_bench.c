@@ -65,6 +65,7 @@ static double turn(const struct gs_buffer *records, struct gs_insight *insight) 
         TEST_REQUIRE(gs_record_parse(gs_slice_make(records[i].bytes, records[i].length), &record) == 0);
         TEST_REQUIRE(gs_batch_read_head(record.batch.bytes, record.batch.length, &head) == 0);
         TEST_REQUIRE(gs_batch_decode(&head, &arena, &events) == 0);
+        TEST_REQUIRE(gs_record_attach_sealed(&record, events, head.count) == 0);
         if (insight != NULL) {
             const struct gs_insight_source source = {
                 .region = "home", .is_ours = true, .now_ms = gs_hlc_ms(head.clock_last)};

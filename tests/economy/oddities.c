@@ -53,6 +53,7 @@ static void look_at_commit(struct player *player, const struct gs_buffer *record
         int error = gs_record_read(&reader, &record);
         error = error == 0 ? gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) : error;
         error = error == 0 ? gs_batch_decode(&head, &arena, &events) : error;
+        error = error == 0 ? gs_record_attach_sealed(&record, events, head.count) : error;
         if (error != 0) {
             fail("a record of the core", error);
         }

@@ -18,7 +18,7 @@ from support.cluster import Cluster, wait_for
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
 REGION = "eu-west"
-WRITE_BYTES, RECORD_BYTES = 275, 275
+WRITE_BYTES, RECORD_BYTES = 275 + 55, 275  # 55 bytes are the seal, which lets an erasure remove the values.
 WRITES, PLAYERS = 4096, 4  # so few players cause checkpoints, which store the idempotency keys
 
 
