@@ -41,8 +41,8 @@ class Guards(unittest.TestCase):
 
     def test_chat_of_the_example(self):
         put_schema(self.node, "guild", json.loads(GUILD.read_text()))
-        news, line = {"from": "server", "text": "Welcome"}, {"from": "bob", "text": "hi"}
-        patch(self.node, "guild/owls", op("set", "/members/bob", value="Bob"), op("append", "/chat", value=news))
+        news, line = {"from": "server", "key": "welcome"}, {"from": "bob", "key": "m1"}
+        patch(self.node, "guild/owls", op("add", "/members", value="bob"), op("append", "/chat", value=news))
         for ops in ([op("append", "/chat", values=[line] * 2)], [op("append", "/chat", value=line)] * 2,
                     [op("append", "/chat", value=news)]):
             self.assertEqual(self.outcome("bob", "guild/owls", *ops), "rule_violated")
