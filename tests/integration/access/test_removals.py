@@ -6,6 +6,7 @@ import contextlib
 import json
 import os
 import sys
+import time
 import unittest
 from pathlib import Path
 
@@ -68,14 +69,15 @@ class Volatile(unittest.TestCase):
         wait_shown(cluster, states)
         with self.partition(cluster):
             patch(eu, "lobby/all", *kick)
-            patch(us, "lobby/all", join("dan"), join(BOB))
             patch(eu, "lobby/own", *kick)
-            patch(us, "lobby/own", assign(f"/map/{BOB}/ready", True), bearer=player("bob"))
             patch(eu, "lobby/both", leave(BOB))
-            patch(us, "lobby/both", leave("cyd"))
             succeed(eu.call("DELETE", "/state/lobby/gone"))
-            patch(us, "lobby/gone", join("dan"))
             patch(eu, "lobby/back", leave(BOB))
+            time.sleep(0.005)  # The later state wins, so its timestamp must be in a later millisecond.
+            patch(us, "lobby/all", join("dan"), join(BOB))
+            patch(us, "lobby/own", assign(f"/map/{BOB}/ready", True), bearer=player("bob"))
+            patch(us, "lobby/both", leave("cyd"))
+            patch(us, "lobby/gone", join("dan"))
             patch(us, "lobby/back", leave(BOB))
             patch(us, "lobby/back", join(BOB))
         wait_shown(cluster, {"lobby/all": {**kicked, "set": ["ada", "dan"]}, "lobby/own": kicked,
